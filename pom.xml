@@ -78,6 +78,7 @@
     <json-schema-validator.version>1.5.9</json-schema-validator.version>
     <jqwik.version>1.9.3</jqwik.version>
     <selenium.version>4.27.0</selenium.version>
+    <picocli.version>4.7.7</picocli.version>
     <errorprone.version>2.45.0</errorprone.version>
     <google-java-format.version>1.33.0</google-java-format.version>
   </properties>
@@ -133,6 +134,7 @@
       <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>${json-schema-validator.version}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${jqwik.version}</version></dependency>
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>${selenium.version}</version></dependency>
+      <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 

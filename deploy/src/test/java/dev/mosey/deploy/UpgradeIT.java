@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.node.keeper.ClassPlace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +53,8 @@ class UpgradeIT {
     Path before = mosey.folder().resolve("before");
     Path now = mosey.root().resolve("deploy/target/mosey");
     String build = mosey.root().resolve("deploy/src/build/previous-version").toString();
-    mosey.run(Duration.ofMinutes(3), build, BEFORE, now.toString(), before.toString()).ok();
+    String library = ClassPlace.of(picocli.CommandLine.class).toString();
+    mosey.run(Duration.ofMinutes(3), build, BEFORE, "" + now, "" + before, library).ok();
     Files.createSymbolicLink(version, before.resolve("mosey"));
     mosey.environment().put("MOSEY_MOSD", version.resolve("bin/mosd").toString());
     mosey.run("mosixd", "start", "--local", "3", "--slots", "5").ok();

@@ -31,6 +31,8 @@
     <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
     <!-- Most tests are over before the work of the second compiler has paid. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
+    <!-- Where tests calculate it does pay, if it inlines little and begins late: else it takes half of their time. -->
+    <test.second.compiler>-XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:Tier4InvocationThreshold=30000 -XX:Tier4MinInvocationThreshold=4000 -XX:Tier4CompileThreshold=80000 -XX:Tier4BackEdgeThreshold=200000</test.second.compiler>
     <test.jvm>--enable-native-access=ALL-UNNAMED -XX:+UseSerialGC ${test.compiler}</test.jvm>
     <!-- What holds no promise, or holds one again at greater length, takes hours: mvn verify -Plong. -->
     <test.excluded>long</test.excluded>

@@ -15,7 +15,7 @@
   <properties>
     <test.parallel>true</test.parallel>
     <!-- Many calculations: here the second compiler pays. -->
-    <test.compiler/>
+    <test.compiler>${test.second.compiler}</test.compiler>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Many calculations: here the second compiler pays. -->
-    <test.compiler/>
+    <test.compiler>${test.second.compiler}</test.compiler>
   </properties>
 
   <dependencies>

@@ -11,10 +11,23 @@ import java.security.KeyStore;
 public final class TestKeys {
   public static final char[] PASSWORD = "secret".toCharArray();
 
+  /** Each takes a JVM to make, and no test needs more that differ. */
+  private static final KeyStore[] MADE = new KeyStore[4];
+
+  private static int given;
+
   private TestKeys() {}
 
-  /** A new key pair in a store of its own. */
-  public static KeyStore store() {
+  /** A key pair in a store of its own, another one than the three before it. */
+  public static synchronized KeyStore store() {
+    int turn = given++ % MADE.length;
+    if (MADE[turn] == null) {
+      MADE[turn] = make();
+    }
+    return MADE[turn];
+  }
+
+  private static KeyStore make() {
     try {
       Path file = Files.createTempDirectory("mosey-key").resolve("k.p12");
       Process made =
@@ -64,7 +77,7 @@ public final class TestKeys {
     }
   }
 
-  /** A new cluster's key. */
+  /** A cluster's key, as {@link #store} gives them. */
   public static KeyMaterial material() {
     return material(store());
   }

@@ -82,7 +82,8 @@ final class WorkerJvm {
     return "worker-%08x.jsa".formatted(made.toString().hashCode());
   }
 
-  private Path archive() {
+  /** Where the archive is, or will be. */
+  Path archive() {
     return Files.exists(SHIPPED_ARCHIVE) ? SHIPPED_ARCHIVE : ownArchive;
   }
 

@@ -44,6 +44,7 @@ class JavaTest {
             + " trusted = ["
             + (trusted ? "\"" + sha + "\"" : "")
             + "] }";
+    WorkerArchive.lendTo(directory);
     bench = new ProcessFixture(directory, HostSettings.from(ConfigFactory.parseString(config)));
     jar = bench.blobs.put(bytes);
   }

@@ -62,6 +62,7 @@ final class TwoHosts implements AutoCloseable {
   TwoHosts(Path directory, long seed, double lost, HostSettings settings) {
     this.random = new Random(seed);
     this.lost = lost;
+    WorkerArchive.lendTo(directory);
     for (HostId host : List.of(ALPHA, BETA, GAMMA)) {
       blobs.put(host.node(), new FileBlobs(directory.resolve(host.node() + "-blobs")));
     }

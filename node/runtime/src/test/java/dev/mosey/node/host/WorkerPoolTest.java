@@ -31,6 +31,7 @@ class WorkerPoolTest {
 
   @BeforeEach
   void make() {
+    WorkerArchive.lendTo(directory);
     pool = new WorkerPool(keeper, HostSettings.defaults(), files());
     kind =
         new WorkerPool.Kind(

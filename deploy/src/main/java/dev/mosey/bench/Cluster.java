@@ -1,6 +1,7 @@
 package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.demo.Shell;
 import dev.mosey.protocol.json.Json;
@@ -37,7 +38,7 @@ final class Cluster implements AutoCloseable {
   final List<Double> startCosts;
 
   /** Who interrupts the bench leaves no nodes behind. */
-  private final Thread hook = new Thread(this::end);
+  private final CleanUp cleanUp;
 
   /** Starts so many, 1 to 4, and waits until they are ready. */
   Cluster(Path distribution, int nodes) throws IOException {
@@ -57,7 +58,7 @@ final class Cluster implements AutoCloseable {
     environment.putAll(Shell.placesIn(directory));
     keys = Path.of(environment.get("MOSEY_KEY_DIR"));
     shell = new Shell(distribution.resolve("bin"), directory, environment);
-    Runtime.getRuntime().addShutdownHook(hook);
+    this.cleanUp = new CleanUp(this::end);
     long began = System.nanoTime();
     shell.run("mosixd", "start", "--local", Integer.toString(nodes), "--patience", "150s");
     startMillis = (System.nanoTime() - began) / 1e6;
@@ -160,11 +161,6 @@ final class Cluster implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException interrupted) {
-      return; // the hook ends them
-    }
-    end();
+    cleanUp.close();
   }
 }

@@ -1,5 +1,6 @@
 package dev.mosey.bench;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.demo.Shell;
 import java.io.IOException;
@@ -27,10 +28,10 @@ final class CrowdBench implements AutoCloseable {
   private final List<Process> daemons = new CopyOnWriteArrayList<>();
 
   /** Who interrupts the bench leaves no nodes behind. */
-  private final Thread hook = new Thread(this::end);
+  private final CleanUp cleanUp;
 
   private CrowdBench() throws IOException {
-    Runtime.getRuntime().addShutdownHook(hook);
+    this.cleanUp = new CleanUp(this::end);
   }
 
   static List<Figure> run(Path distribution, boolean quick) throws IOException {
@@ -102,11 +103,6 @@ final class CrowdBench implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException interrupted) {
-      return; // the hook ends them
-    }
-    end();
+    cleanUp.close();
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.bench;
 
 import dev.mosey.chaos.Networks;
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.demo.Shell;
 import java.io.IOException;
@@ -32,12 +33,12 @@ final class PipeBench implements AutoCloseable {
   private final Path directory;
   private final Networks networks = new Networks(List.of("alpha", "beta"));
   private final Map<String, Shell> shells = new HashMap<>();
-  private final Thread hook = new Thread(this::end);
+  private final CleanUp cleanUp;
 
   private PipeBench(Path distribution) throws IOException {
     this.distribution = distribution;
     this.directory = Files.createTempDirectory("mosey-bench-");
-    Runtime.getRuntime().addShutdownHook(hook);
+    this.cleanUp = new CleanUp(this::end);
   }
 
   static List<Figure> run(Path distribution, boolean quick) throws IOException {
@@ -171,11 +172,6 @@ final class PipeBench implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException interrupted) {
-      return; // the hook ends them
-    }
-    end();
+    cleanUp.close();
   }
 }

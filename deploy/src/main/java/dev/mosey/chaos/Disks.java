@@ -1,5 +1,6 @@
 package dev.mosey.chaos;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,13 +19,13 @@ final class Disks implements AutoCloseable {
 
   private final Path directory;
   private final List<String> nodes;
-  private final Thread hook = new Thread(this::remove);
+  private final CleanUp cleanUp;
 
   /** One for each of these nodes, below this directory. */
   Disks(Path directory, List<String> nodes) throws IOException {
     this.directory = directory;
     this.nodes = List.copyOf(nodes);
-    Runtime.getRuntime().addShutdownHook(hook);
+    this.cleanUp = new CleanUp(this::remove);
     for (String node : nodes) {
       Path image = directory.resolve(node + ".disk");
       try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
@@ -101,7 +102,6 @@ final class Disks implements AutoCloseable {
 
   @Override
   public void close() {
-    Runtime.getRuntime().removeShutdownHook(hook);
-    remove();
+    cleanUp.close();
   }
 }

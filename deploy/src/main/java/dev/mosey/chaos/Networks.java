@@ -1,5 +1,6 @@
 package dev.mosey.chaos;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import java.util.List;
 import java.util.Set;
@@ -24,12 +25,12 @@ public final class Networks implements AutoCloseable {
               ThreadLocalRandom.current().nextInt(256));
 
   private final List<String> nodes;
-  private final Thread hook = new Thread(this::remove);
+  private final CleanUp cleanUp;
 
   /** One for each of these nodes. */
   public Networks(List<String> nodes) {
     this.nodes = List.copyOf(nodes);
-    Runtime.getRuntime().addShutdownHook(hook);
+    this.cleanUp = new CleanUp(this::remove);
     ip("link add " + bridge + " type bridge");
     ip("addr add " + prefix + "1/24 dev " + bridge);
     ip("link set " + bridge + " up");
@@ -105,8 +106,7 @@ public final class Networks implements AutoCloseable {
 
   @Override
   public void close() {
-    Runtime.getRuntime().removeShutdownHook(hook);
-    remove();
+    cleanUp.close();
   }
 
   private static void ip(String words) {

@@ -41,6 +41,8 @@ final class ListBench {
     for (Future<?> client : clients) {
       client.get();
     }
+    // The next benchmark has these nodes too, and may wait for an empty queue.
+    cluster.shell.run("mosq", "cancel", "--yes", "all");
     int count = lists.count();
     return List.of(
         new Figure("list", "submits meanwhile", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),

@@ -1,5 +1,6 @@
 package dev.mosey.bench;
 
+import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -29,9 +30,11 @@ final class Slurm {
 
   private final Path folder;
   private final List<Process> daemons = new ArrayList<>();
+  private final CleanUp cleanUp;
 
   private Slurm(Path folder) {
     this.folder = folder;
+    this.cleanUp = new CleanUp(this::end);
   }
 
   /** Why it can't be run here, in a few words; null when it can. */
@@ -243,6 +246,10 @@ final class Slurm {
 
   /** Ends its jobs and daemons, and what they have started. */
   void close() {
+    cleanUp.close();
+  }
+
+  private void end() {
     try {
       say("scancel", "-u", "root");
     } catch (IOException gone) {

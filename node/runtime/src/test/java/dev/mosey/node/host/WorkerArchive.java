@@ -1,7 +1,9 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.keeper.ClassPlace;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.testcluster.Await;
+import dev.mosey.program.worker.Worker;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +22,9 @@ final class WorkerArchive {
 
   /** Puts it where a host looks for its own, whose guests have their directory in this one. */
   static void lendTo(Path directory) {
+    if (Files.isDirectory(ClassPlace.of(Worker.class))) {
+      return; // under mvn test: the JDK makes archives of jars only
+    }
     try {
       Path archive = made();
       Path lent = Files.createDirectories(directory).resolve(archive.getFileName());

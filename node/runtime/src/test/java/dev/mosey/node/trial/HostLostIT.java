@@ -107,6 +107,12 @@ final class HostLostIT {
     String saved = submit(diary.committing(60, 0.2, 5, "never"));
     int incarnation = bring(saved, host.name());
     awaitTwoKept(saved);
+    // Of one from before its move, the node that it left may still have a sound copy.
+    int arrived = diary.awaitAfter(saved, incarnation - 1).count();
+    Await.until(
+        Duration.ofSeconds(30),
+        "a checkpoint that was made at " + host.name(),
+        () -> kept(saved).stream().anyMatch(one -> one.count() > arrived));
     int before = bring(id, host.name());
     Diary.Line first = diary.awaitAfter(id, before - 1);
     // Held once it is lost, for only then no newer checkpoint can be on its way.

@@ -85,7 +85,7 @@ const char *obstacle(void);
 int mend_wait(pid_t thread);
 /* Gives a name to shared memory that has none any more, and takes the text of files that are gone into memory. */
 int mend_mappings(pid_t process);
-/* Whether to take those of the system's libraries and programs into memory, too: so they travel. */
+/* Whether to take the system's libraries and programs into memory, too, also those being loaded: so they travel. */
 extern bool carries;
 bool is_of_system(const char *path);
 /* Sets timers going that had expired and were not read. */

@@ -6,8 +6,10 @@
 #include "live.h"
 
 #include <dirent.h>
+#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,6 +96,14 @@ static long call_there(const struct held *held, long number, long a, long b, lon
 static bool read_there(pid_t pid, uint64_t from, void *to, size_t size) {
   struct iovec here = {to, size}, there = {(void *)from, size};
   return process_vm_readv(pid, &here, 1, &there, 1, 0) == (ssize_t)size;
+}
+
+/* Lays a text where the process can read it; returns its address there, or 0. */
+static long text_there(const struct held *held, const char *text) {
+  size_t size = strlen(text) + 1;
+  uint64_t to = (held->registers.rsp - 1024) & ~15ul; /* below what a leaf function may use */
+  struct iovec here = {(void *)text, size}, there = {(void *)to, size};
+  return process_vm_writev(held->pid, &here, 1, &there, 1, 0) == (ssize_t)size ? (long)to : 0;
 }
 
 static bool begin_calls(struct held *held, uint64_t vdso, size_t vdso_bytes) {
@@ -191,7 +201,7 @@ static bool take_into_memory(const struct held *held, const struct mapping *mapp
 static bool give_name(const struct held *held, const struct mapping *mapping) {
   size_t size = mapping->to - mapping->from;
   char name[64];
-  int length = snprintf(name, sizeof name, NAMED "/%lu", mapping->inode) + 1;
+  snprintf(name, sizeof name, NAMED "/%lu", mapping->inode);
   mkdir(NAMED, 0700);
   int file = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   uint8_t *copy = malloc(size);
@@ -199,10 +209,9 @@ static bool give_name(const struct held *held, const struct mapping *mapping) {
                  pwrite(file, copy, size, (off_t)mapping->offset) == (ssize_t)size;
   free(copy);
   if (file >= 0) close(file);
-  uint64_t text = (held->registers.rsp - 1024) & ~15ul; /* below what a leaf function may use */
-  struct iovec here = {name, (size_t)length}, there = {(void *)text, (size_t)length};
-  if (!written || process_vm_writev(held->pid, &here, 1, &there, 1, 0) != length) return false;
-  long opened = call_there(held, SYS_openat, AT_FDCWD, (long)text, O_RDWR | O_CLOEXEC, 0, 0, 0);
+  long text = written ? text_there(held, name) : 0;
+  if (!text) return false;
+  long opened = call_there(held, SYS_openat, AT_FDCWD, text, O_RDWR | O_CLOEXEC, 0, 0, 0);
   if (opened < 0) return false;
   int mode = (mapping->mode[0] == 'r' ? PROT_READ : 0) | (mapping->mode[1] == 'w' ? PROT_WRITE : 0);
   long mapped = call_there(held, SYS_mmap, (long)mapping->from, (long)size, mode, MAP_SHARED | MAP_FIXED, opened, (long)mapping->offset);
@@ -212,8 +221,57 @@ static bool give_name(const struct held *held, const struct mapping *mapping) {
 
 bool carries;
 
+static const char LIBRARY_LIST[] = "/etc/ld.so.cache";
+
 /* What comes with the system, and may be another one there. What people put elsewhere is theirs to keep the same. */
-bool is_of_system(const char *path) { return strncmp(path, "/usr/", 5) == 0 || strncmp(path, "/lib", 4) == 0 || strncmp(path, "/bin/", 5) == 0; }
+bool is_of_system(const char *path) {
+  return strncmp(path, "/usr/", 5) == 0 || strncmp(path, "/lib", 4) == 0 || strncmp(path, "/bin/", 5) == 0 || strcmp(path, LIBRARY_LIST) == 0;
+}
+
+/*
+ * Whether a descriptor is one that the loader has while it maps a library. Other files of the system stay what they
+ * are: they may be large, or grow, or be read by several processes in turns.
+ */
+static bool is_being_loaded(const char *link, unsigned flags) {
+  char path[PATH_MAX], magic[SELFMAG];
+  struct stat file;
+  ssize_t size = readlink(link, path, sizeof path - 1);
+  path[size > 0 ? size : 0] = 0;
+  if ((flags & (O_ACCMODE | O_CLOEXEC | O_PATH)) != (O_RDONLY | O_CLOEXEC) || !is_of_system(path)) return false;
+  int fd = stat(link, &file) == 0 && S_ISREG(file.st_mode) ? open(link, O_RDONLY | O_CLOEXEC) : -1;
+  bool is_library = fd >= 0 && read(fd, magic, SELFMAG) == SELFMAG && memcmp(magic, ELFMAG, SELFMAG) == 0;
+  if (fd >= 0) close(fd);
+  return is_library || strcmp(path, LIBRARY_LIST) == 0;
+}
+
+/* Puts a copy in memory in the place of such a descriptor, read as far. */
+static bool take_along(const struct held *held, int fd) {
+  char link[64], copy_link[64], info[32], text[256];
+  long long at = 0;
+  unsigned flags = 0;
+  snprintf(link, sizeof link, "/proc/%d/fd/%d", held->pid, fd);
+  snprintf(info, sizeof info, "fdinfo/%d", fd);
+  read_about(held->pid, info, text, sizeof text);
+  if (sscanf(text, "pos: %lld flags: %o", &at, &flags) != 2 || !is_being_loaded(link, flags)) return false;
+  long copy = call_there(held, SYS_memfd_create, text_there(held, "library"), MFD_CLOEXEC, 0, 0, 0, 0);
+  if (copy < 0) return false;
+  snprintf(copy_link, sizeof copy_link, "/proc/%d/fd/%ld", held->pid, copy);
+  bool taken = copy_file(link, copy_link) && call_there(held, SYS_lseek, copy, at, SEEK_SET, 0, 0, 0) == at &&
+               call_there(held, SYS_dup3, copy, fd, O_CLOEXEC, 0, 0, 0) == fd;
+  call_there(held, SYS_close, copy, 0, 0, 0, 0, 0);
+  return taken;
+}
+
+static int take_open_libraries_along(const struct held *held) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%d/fd", held->pid);
+  DIR *files = opendir(path);
+  int taken = 0;
+  for (struct dirent *one; files && (one = readdir(files));)
+    if (*one->d_name != '.') taken += take_along(held, atoi(one->d_name));
+  if (files) closedir(files);
+  return taken;
+}
 
 static bool has_lost_its_file(const struct mapping *mapping, const char *name) {
   if (carries && mapping->mode[3] == 'p' && is_of_system(name)) return true;
@@ -234,6 +292,7 @@ int mend_mappings(pid_t pid) {
     struct mapping mapping;
     int at = 0;
     if (sscanf(line, "%lx-%lx %4s %lx %*s %lu %n", &mapping.from, &mapping.to, mapping.mode, &mapping.offset, &mapping.inode, &at) < 5) continue;
+    line[strcspn(line, "\n")] = 0;
     if (strncmp(line + at, "[vdso]", 6) == 0) vdso = mapping.from, vdso_end = mapping.to;
     if (!has_lost_its_file(&mapping, line + at)) continue;
     if (count == capacity) {
@@ -248,8 +307,9 @@ int mend_mappings(pid_t pid) {
   free(line);
   int mended = 0;
   struct held held = {.pid = pid};
-  if (count && begin_calls(&held, vdso, vdso_end - vdso)) {
+  if ((count || carries) && begin_calls(&held, vdso, vdso_end - vdso)) {
     for (size_t i = 0; i < count; i++) mended += lost[i].mode[3] == 'p' ? take_into_memory(&held, &lost[i]) : give_name(&held, &lost[i]);
+    if (carries) mended += take_open_libraries_along(&held);
     end_calls(&held);
   }
   free(lost);

@@ -386,7 +386,7 @@ class LiveIT {
     Path script = copy("other-builds.sh");
     String programs = mosey.programs().resolveSibling("lib/node/native").toString();
     assertThat(mosey.run("bash", script.toString(), programs).ok().out())
-        .isEqualTo("begun\n0\n1\n2\n2302955073 and others\n");
+        .isEqualTo("begun\n0\n1\n2\nTrue True\n2302955073 and others\n");
   }
 
   @Test

@@ -1,5 +1,6 @@
 # other-builds.sh PROGRAMS: a program is packed, and goes on where each library and program of the
-# system that it uses is another build, and then again here. Prints what it has written.
+# system that it uses is another build, and then again here. Prints what it has written. It holds
+# a library and the list of libraries as the loader does that is in the middle of its work.
 programs=$1 here=$2
 if [ -z "$here" ]; then
   here=$(mktemp -d)
@@ -28,20 +29,26 @@ mkdir images
 # live WORD...: these start it
 live() {
   "$@" ./mosd-live -c "$criu" -g ./mosd-guard "$here/images" python3 -c '
-import os, time
+import mmap, os, time
+libc = next(line.split()[-1] for line in open("/proc/self/maps") if "/libc.so" in line)
+held = [open(path, "rb", 0) for path in (libc, "/etc/ld.so.cache")]
+were = [open(file.name, "rb").read() for file in held]
+heads = [file.read(832) for file in held]
+listed = mmap.mmap(held[1].fileno(), 0, mmap.MAP_PRIVATE, mmap.PROT_READ)
 print("begun", flush=True)
 for i in range(3):
   print(i, flush=True)
   while not os.path.exists("go%d" % i): time.sleep(0.02)
+print([head + file.read() for head, file in zip(heads, held)] == were, listed[:] == were[1])
 import zlib
 print(zlib.crc32(b"after"), os.popen("echo and others").read().strip())' \
     >>out 2>&1 3<orders 4>>answers &
   pid=$!
 }
 
-has_said() { [ "$(grep -c "^$2" answers)" = "$1" ]; }
+has_said() { [ "$(cat answers out | grep -cx "$2")" = "$1" ]; }
 
-# said N WORD: waits until it has answered so N times
+# said N LINE: waits until it has answered or written so N times
 said() {
   until has_said "$@"; do
     if ! kill -0 $pid 2>/dev/null || grep -qE '^(plain|unable|lost)' answers; then
@@ -57,6 +64,7 @@ said() {
 
 pack() {
   said "$1" up
+  said 1 "$2"
   printf 'carry\nsave\n' >&5
   said "$1" saved
   wait $pid
@@ -67,7 +75,7 @@ pack() {
 
 cat >elsewhere <<'S'
 python=$(command -v python3)
-files="$python $(ldd "$python" /bin/sh | grep -o '/[^ :]*\.so[^ :]*')"
+files="$python /etc/ld.so.cache $(ldd "$python" /bin/sh | grep -o '/[^ :]*\.so[^ :]*')"
 for file in $(readlink -f $files | sort -u); do
   cp "$file" "${file##*/}" && printf more >>"${file##*/}" && mount --bind "${file##*/}" "$file" || exit
 done

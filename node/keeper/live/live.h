@@ -69,6 +69,8 @@ struct stopped {
 
 /* The text of /proc/PROCESS/NAME, as much as there is room for; "" when there is none. */
 void read_about(pid_t process, const char *name, char *text, size_t room);
+/* 0 when there is no such process. */
+pid_t parent_of(pid_t process);
 int each_process(int (*act)(pid_t));
 int each_thread(int (*act)(pid_t));
 /* Stops whoever is awake, each with exactly one signal; false when somebody does not stop. */

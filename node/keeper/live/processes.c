@@ -10,12 +10,14 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/kcmp.h>
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum { QUICK_LOOKS = 20, LOOKS_MAX = 2000 }; /* some two seconds: an uninterruptible call does not stop */
@@ -78,12 +80,24 @@ void note_stopped(struct stopped *stopped, pid_t pid) {
   stopped->pids[stopped->count++] = pid;
 }
 
+pid_t parent_of(pid_t process) {
+  char text[512];
+  read_about(process, "stat", text, sizeof text);
+  char *name_end = strrchr(text, ')');
+  int parent = 0;
+  return name_end && sscanf(name_end + 1, " %*c %d", &parent) == 1 ? parent : 0;
+}
+
+/* Between vfork and exec: its parent can't stop until that is over. */
+static bool runs_in_its_parent(pid_t pid) { return syscall(SYS_kcmp, pid, parent_of(pid), KCMP_VM, 0, 0) == 0; }
+
 static struct stopped *told;
 
 static int tell_to_stop(pid_t pid) {
   if (!each_thread_of(pid, is_awake)) return 0;
   for (size_t i = 0; i < told->count; i++)
     if (told->pids[i] == pid) return 1;
+  if (runs_in_its_parent(pid)) return 1;
   note_stopped(told, pid);
   kill(pid, SIGSTOP);
   return 1;

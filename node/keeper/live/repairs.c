@@ -141,14 +141,6 @@ static void make_it_adopt(pid_t process) {
   ptrace(PTRACE_SETREGS, process, 0, &held.registers);
 }
 
-static bool is_child(pid_t process) {
-  char text[512];
-  read_about(process, "stat", text, sizeof text);
-  char *name_end = strrchr(text, ')');
-  int parent = 0;
-  return name_end && sscanf(name_end + 1, " %*c %d", &parent) == 1 && parent == getpid();
-}
-
 int watch_restore(pid_t criu) {
   int status;
   long options = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK | PTRACE_O_TRACECLONE;
@@ -159,7 +151,7 @@ int watch_restore(pid_t criu) {
     unsigned long made;
     bool forks = event == PTRACE_EVENT_FORK || event == PTRACE_EVENT_VFORK || event == PTRACE_EVENT_CLONE;
     if (forks && ptrace(PTRACE_GETEVENTMSG, criu, 0, &made) == 0 && waitpid((pid_t)made, NULL, __WALL) == (pid_t)made) {
-      if (is_child((pid_t)made)) make_it_adopt((pid_t)made);
+      if (parent_of((pid_t)made) == getpid()) make_it_adopt((pid_t)made);
       ptrace(PTRACE_DETACH, (pid_t)made, 0, 0);
     }
     ptrace(PTRACE_CONT, criu, 0, signal);

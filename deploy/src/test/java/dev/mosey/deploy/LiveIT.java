@@ -389,6 +389,19 @@ class LiveIT {
         .isEqualTo("begun\n0\n1\n2\nTrue True\n2302955073 and others\n");
   }
 
+  /** Its parent can't stop until such a child has called exec. */
+  @Test
+  void itMovesWhileItStartsAnotherProgram() throws IOException {
+    Path folder = ownFolder();
+    String program = "gcc -o slow-child %s && exec ./slow-child".formatted(copy("slow-child.c"));
+    String id = submitIn(folder, "live", program);
+    mosey.await("its child", () -> Files.exists(folder.resolve("forked")), is -> is);
+    Installation.Said moved = mosey.run("migrate", id, "out");
+    Files.createFile(folder.resolve("go"));
+    moved.ok();
+    mosey.run("mosq", "wait", id).ok();
+  }
+
   @Test
   void whateverMovesProcessesMovesItAndLiveCanBeTheDefaultOfAPerson() throws IOException {
     Path go = mosey.folder().resolve("go-home");

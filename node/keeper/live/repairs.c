@@ -98,12 +98,14 @@ static bool read_there(pid_t pid, uint64_t from, void *to, size_t size) {
   return process_vm_readv(pid, &here, 1, &there, 1, 0) == (ssize_t)size;
 }
 
-/* Lays a text where the process can read it; returns its address there, or 0. */
-static long text_there(const struct held *held, const char *text) {
-  size_t size = strlen(text) + 1;
-  uint64_t to = (held->registers.rsp - 1024) & ~15ul; /* below what a leaf function may use */
-  struct iovec here = {(void *)text, size}, there = {(void *)to, size};
-  return process_vm_writev(held->pid, &here, 1, &there, 1, 0) == (ssize_t)size ? (long)to : 0;
+/* A call that takes a name and flags. The name gets a page of its own: below a small stack lies the program's data. */
+static long call_with_name(const struct held *held, long number, const char *name, long flags) {
+  long page = call_there(held, SYS_mmap, 0, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (page < 0) return page;
+  struct iovec here = {(void *)name, strlen(name) + 1}, there = {(void *)page, here.iov_len};
+  long result = process_vm_writev(held->pid, &here, 1, &there, 1, 0) < 0 ? -errno : call_there(held, number, page, flags, 0, 0, 0, 0);
+  call_there(held, SYS_munmap, page, PAGE, 0, 0, 0, 0);
+  return result;
 }
 
 static bool begin_calls(struct held *held, uint64_t vdso, size_t vdso_bytes) {
@@ -201,9 +203,7 @@ static bool give_name(const struct held *held, const struct mapping *mapping) {
                  pwrite(file, copy, size, (off_t)mapping->offset) == (ssize_t)size;
   free(copy);
   if (file >= 0) close(file);
-  long text = written ? text_there(held, name) : 0;
-  if (!text) return false;
-  long opened = call_there(held, SYS_openat, AT_FDCWD, text, O_RDWR | O_CLOEXEC, 0, 0, 0);
+  long opened = written ? call_with_name(held, SYS_open, name, O_RDWR | O_CLOEXEC) : -1;
   if (opened < 0) return false;
   int mode = (mapping->mode[0] == 'r' ? PROT_READ : 0) | (mapping->mode[1] == 'w' ? PROT_WRITE : 0);
   long mapped = call_there(held, SYS_mmap, (long)mapping->from, (long)size, mode, MAP_SHARED | MAP_FIXED, opened, (long)mapping->offset);
@@ -245,7 +245,7 @@ static bool take_along(const struct held *held, int fd) {
   snprintf(info, sizeof info, "fdinfo/%d", fd);
   read_about(held->pid, info, text, sizeof text);
   if (sscanf(text, "pos: %lld flags: %o", &at, &flags) != 2 || !is_being_loaded(link, flags)) return false;
-  long copy = call_there(held, SYS_memfd_create, text_there(held, "library"), MFD_CLOEXEC, 0, 0, 0, 0);
+  long copy = call_with_name(held, SYS_memfd_create, "library", MFD_CLOEXEC);
   if (copy < 0) return false;
   snprintf(copy_link, sizeof copy_link, "/proc/%d/fd/%ld", held->pid, copy);
   bool taken = copy_file(link, copy_link) && call_there(held, SYS_lseek, copy, at, SEEK_SET, 0, 0, 0) == at &&

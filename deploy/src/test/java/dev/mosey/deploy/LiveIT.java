@@ -392,10 +392,21 @@ class LiveIT {
   /** Its parent can't stop until such a child has called exec. */
   @Test
   void itMovesWhileItStartsAnotherProgram() throws IOException {
+    endsWellAfterAMove("slow-child.c");
+  }
+
+  @Test
+  void whatLiesBelowItsStackStaysAsItIs() throws IOException {
+    endsWellAfterAMove("small-stack.c");
+  }
+
+  /** It is moved when it has made a file "ready", and then finds a file "go". */
+  private static void endsWellAfterAMove(String source) throws IOException {
     Path folder = ownFolder();
-    String program = "gcc -o slow-child %s && exec ./slow-child".formatted(copy("slow-child.c"));
+    // Bound at its start: to look for a function later takes more than a small stack.
+    String program = "gcc -Wl,-z,now -o program %s && exec ./program".formatted(copy(source));
     String id = submitIn(folder, "live", program);
-    mosey.await("its child", () -> Files.exists(folder.resolve("forked")), is -> is);
+    mosey.await("it to be ready", () -> Files.exists(folder.resolve("ready")), is -> is);
     Installation.Said moved = mosey.run("migrate", id, "out");
     Files.createFile(folder.resolve("go"));
     moved.ok();

@@ -22,7 +22,7 @@ int main(void) {
   snprintf(status, sizeof status, "/proc/%d/status", getpid());
   while (!ended && access("go", F_OK) < 0) {
     if (vfork() == 0) {
-      close(creat("forked", 0600));
+      close(creat("ready", 0600));
       while (access("go", F_OK) < 0 && !is_told_to_stop(status)) usleep(10000); /* sleeps because nothing tells of either */
       execlp("true", "true", (char *)NULL);
       _exit(127);

@@ -249,10 +249,17 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     }
   }
 
+  /** The former constructor of a released record must stay, and takes two lines per component. */
+  private static boolean onlyDelegates(MethodTree tree) {
+    return tree.getBody() != null
+        && tree.getBody().getStatements().size() == 1
+        && tree.getBody().getStatements().getFirst().toString().startsWith("this(");
+  }
+
   @Override
   public Void visitMethod(MethodTree tree, Boolean open) {
     long length = lastLineOf(tree) - lineOf(tree) + 1;
-    if (length > METHOD_LINES_MAX) {
+    if (length > METHOD_LINES_MAX && !onlyDelegates(tree)) {
       report(
           tree,
           tree.getName() + " has " + length + " lines; a method has at most " + METHOD_LINES_MAX);

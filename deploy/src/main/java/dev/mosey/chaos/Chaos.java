@@ -61,10 +61,10 @@ public final class Chaos {
   private final Trouble trouble;
   private final Crowd crowd;
 
-  private Chaos(Options options, Path directory) throws IOException {
+  private Chaos(Options options, Path directory) throws IOException, InterruptedException {
     this.options = options;
     this.directory = directory;
-    Path keys = Files.createDirectories(directory.resolve("key"));
+    Path keys = directory.resolve("key");
     Path settings = directory.resolve("mosd.conf");
     Path script = directory.resolve("witness.sh");
     Files.writeString(script, Witness.SCRIPT);
@@ -74,7 +74,9 @@ public final class Chaos {
       Files.copy(image, files);
     }
     Path home = Files.createDirectory(directory.resolve("home"));
-    this.ground = ChaosTestbed.of(directory, NAMES, options.shared());
+    this.ground = ChaosTestbed.of(directory, options.distribution(), NAMES, options.shared());
+    ground.give(Files.createDirectory(keys));
+    ground.give(home);
     Files.writeString(settings, settings(options, ground.database()));
     for (String name : NAMES) {
       nodes.add(node(name, keys, settings));
@@ -172,8 +174,7 @@ public final class Chaos {
 
   private ChaosNode node(String name, Path keys, Path settings) {
     ChaosTestbed.Place place = ground.place(name);
-    List<String> command = new ArrayList<>(place.prefix());
-    command.add(options.distribution().resolve("bin/mosd").toString());
+    List<String> command = new ArrayList<>(place.mosd());
     command.addAll(List.of("--name", name, "--slots", "3", "--speed", "1"));
     command.addAll(List.of("--host", place.host(), "--port", Integer.toString(place.port())));
     command.addAll(List.of("--http-port", Integer.toString(place.httpPort())));
@@ -183,7 +184,7 @@ public final class Chaos {
       ChaosTestbed.Place other = ground.place(seed);
       command.addAll(List.of("--seed", other.host() + ":" + other.port()));
     }
-    String scheme = place.prefix().isEmpty() ? "http://" : "https://";
+    String scheme = ground.networks() == null ? "http://" : "https://";
     String url = scheme + place.host() + ":" + place.httpPort();
     return new ChaosNode(name, url, command, place.data(), directory.resolve(name + ".log"));
   }
@@ -195,6 +196,9 @@ public final class Chaos {
     missing.removeAll(ground.there());
     if (!missing.isEmpty()) {
       say("without root here; faults left out: those that need " + missing);
+    }
+    if (!ground.hasMachines()) {
+      say("namespaces are unavailable here; the nodes share one machine's files");
     }
     // The first makes the key that the others then have; none of them alone is a cluster.
     nodes.getFirst().start();

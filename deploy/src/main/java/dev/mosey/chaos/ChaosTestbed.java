@@ -1,10 +1,13 @@
 package dev.mosey.chaos;
 
 import dev.mosey.chaos.Plan.Needs;
+import dev.mosey.machines.SeparateMachines;
+import dev.mosey.protocol.image.Trees;
 import dev.mosey.tools.service.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** What the nodes stand on: a network and a disk for each where this machine lets us have them. */
+/** Gives each node its own machine, network and disk, as far as this system allows. */
 final class ChaosTestbed implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
   private static final int PORT = 7520;
@@ -23,17 +26,31 @@ final class ChaosTestbed implements AutoCloseable {
   private final Networks networks;
   private final Disks disks;
   private final Database database;
+  private final SeparateMachines machines;
+  private final Path machineDisks;
+  private final boolean hasMachines;
   private final Map<String, Place> places = new HashMap<>();
 
   /**
    * Where a node is.
    *
-   * @param prefix what its command begins with
+   * @param mosd the command line that runs {@code mosd} there
    * @param data its directory
    */
-  record Place(List<String> prefix, String host, int port, int httpPort, Path data) {}
+  record Place(List<String> mosd, String host, int port, int httpPort, Path data) {}
 
-  private ChaosTestbed(Path directory, Networks networks, Disks disks, Database database) {
+  private ChaosTestbed(
+      Path directory,
+      Networks networks,
+      Disks disks,
+      Database database,
+      Path distribution,
+      List<String> nodes)
+      throws IOException, InterruptedException {
+    this.machineDisks = Files.createTempDirectory("mosey-chaos-machines-");
+    this.machines = new SeparateMachines(machineDisks, distribution, nodes);
+    machines.share(directory);
+    this.hasMachines = machines.unavailable() == null;
     this.database = database;
     this.directory = directory;
     this.networks = networks;
@@ -46,21 +63,31 @@ final class ChaosTestbed implements AutoCloseable {
    * @param directory where all files are
    * @param shared whether their books are in a database
    */
-  static ChaosTestbed of(Path directory, List<String> nodes, boolean shared) throws IOException {
+  static ChaosTestbed of(Path directory, Path distribution, List<String> nodes, boolean shared)
+      throws IOException, InterruptedException {
     Networks networks = Networks.arePossible() ? new Networks(nodes) : null;
     Disks disks = Disks.arePossible(directory) ? new Disks(directory, nodes) : null;
     String here = networks == null ? LOOPBACK : networks.own();
     Database database = shared ? new Database(directory.resolve("postgres"), here) : null;
-    ChaosTestbed ground = new ChaosTestbed(directory, networks, disks, database);
+    ChaosTestbed ground =
+        new ChaosTestbed(directory, networks, disks, database, distribution, nodes);
     List<Integer> ports = networks == null ? freePorts(2 * nodes.size()) : List.of();
     for (int i = 0; i < nodes.size(); i++) {
       String node = nodes.get(i);
       Path data = disks == null ? directory.resolve(node) : disks.of(node).resolve("data");
+      if (disks != null) {
+        ground.machines.give(disks.of(node));
+      }
+      List<String> mosd = new ArrayList<>(networks == null ? List.of() : networks.within(node));
+      mosd.addAll(
+          ground.hasMachines
+              ? ground.machines.command(node, SeparateMachines.HOME, "mosd")
+              : List.of(distribution.resolve("bin/mosd").toString()));
       ground.places.put(
           node,
           networks == null
-              ? new Place(List.of(), LOOPBACK, ports.get(i), ports.get(nodes.size() + i), data)
-              : new Place(networks.within(node), networks.address(node), PORT, HTTP_PORT, data));
+              ? new Place(mosd, LOOPBACK, ports.get(i), ports.get(nodes.size() + i), data)
+              : new Place(mosd, networks.address(node), PORT, HTTP_PORT, data));
     }
     return ground;
   }
@@ -76,6 +103,15 @@ final class ChaosTestbed implements AutoCloseable {
       ports.add(Ports.free(from, LOOPBACK, ports));
     }
     return List.copyOf(ports);
+  }
+
+  boolean hasMachines() {
+    return hasMachines;
+  }
+
+  /** Lets the nodes write to a directory below the shared one. */
+  Path give(Path below) throws IOException {
+    return machines.give(below);
   }
 
   Place place(String node) {
@@ -122,6 +158,8 @@ final class ChaosTestbed implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    machines.close();
+    Trees.delete(machineDisks);
     if (database != null) {
       database.close();
     }

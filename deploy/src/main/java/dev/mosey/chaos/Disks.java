@@ -31,7 +31,7 @@ final class Disks implements AutoCloseable {
       try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
         file.setLength(BYTES);
       }
-      must("mkfs.ext4", "-q", "-F", image.toString());
+      must("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
       Files.createDirectories(of(node));
       must("mount", "-o", "loop", image.toString(), of(node).toString());
     }

@@ -1,7 +1,6 @@
 package dev.mosey.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +17,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Three nodes on this machine take real work, share it, move it while it runs, lose a node and
+ * Three nodes on separate machines take real work, share it, move it while it runs, lose a node and
  * still return every result.
  *
  * <ol>
@@ -40,14 +39,16 @@ public final class Demo {
   private static final List<String> WAY_FROM_BETA = List.of("alpha", "gamma");
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
+  private final DemoCluster cluster;
   private final Shell shell;
   private final Path directory;
   private final boolean onTerminal;
   private final long begun = System.nanoTime();
 
-  private Demo(Shell shell, Path directory, boolean onTerminal) {
-    this.shell = shell;
-    this.directory = directory;
+  private Demo(DemoCluster cluster, boolean onTerminal) {
+    this.cluster = cluster;
+    this.shell = cluster.shell();
+    this.directory = cluster.shared();
     this.onTerminal = onTerminal;
   }
 
@@ -58,22 +59,21 @@ public final class Demo {
   public static void main(String[] arguments) throws IOException {
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
     Path directory = Files.createTempDirectory("mosey-demo-");
-    Shell shell = new Shell(distribution.resolve("bin"), directory, Shell.placesIn(directory));
-    Demo demo = new Demo(shell, directory, isTerminal());
     int status = 1;
     try {
       String verdict;
-      try {
-        verdict = demo.run();
-      } finally {
-        demo.clearProgress();
-        shell.run("mosixd", "stop");
+      try (DemoCluster cluster = new DemoCluster(distribution, directory)) {
+        Demo demo = new Demo(cluster, isTerminal());
+        try {
+          verdict = demo.run();
+        } finally {
+          demo.clearProgress();
+        }
       }
       System.out.println(verdict);
       delete(directory);
       status = 0;
-    } catch (DemoFailure e) {
-      demo.clearProgress();
+    } catch (DemoFailure | IOException e) {
       System.err.println("demo: " + e.getMessage());
       System.err.println("hint: the nodes' logs are kept in " + directory);
     } catch (InterruptedException e) {
@@ -94,8 +94,8 @@ public final class Demo {
   private String run() throws IOException, InterruptedException {
     Path jdk = Path.of(System.getProperty("java.home"));
     List<Path> files = DemoWork.files(jdk);
-    say("starting three nodes on this machine");
-    shell.run("mosixd", "start", "--local", "3");
+    say("starting three nodes on " + cluster.description());
+    cluster.start();
     JsonNode nodes = shell.json("mosctl", "status").path("items");
     say(nodes.size() + " nodes are up: " + names(nodes));
 
@@ -181,7 +181,7 @@ public final class Demo {
                 "--on",
                 "alpha,beta",
                 "--jar",
-                examples.toString(),
+                cluster.onNodes(examples).toString(),
                 "--class",
                 "dev.mosey.examples.Queens",
                 "--",
@@ -206,7 +206,7 @@ public final class Demo {
 
   private String loseANode(List<Path> files) throws IOException, InterruptedException {
     Path lines = directory.resolve("files");
-    Files.write(lines, files.stream().map(Path::toString).toList());
+    Files.write(lines, files.stream().map(cluster::onNodes).map(Path::toString).toList());
     String id =
         shell
             .run(
@@ -241,10 +241,7 @@ public final class Demo {
   }
 
   private void killGamma() throws IOException {
-    Path note = directory.resolve("mosey_key_dir/run/gamma.json");
-    ProcessHandle.of(Json.MAPPER.readTree(note.toFile()).path("pid").asLong())
-        .orElseThrow(() -> new DemoFailure("gamma is not running"))
-        .destroyForcibly();
+    cluster.kill("gamma");
     Files.createFile(killed());
     say(
         "killed gamma with -9; what it ran goes on elsewhere when its lease of 5 s has lapsed,"

@@ -22,6 +22,7 @@ public final class Shell {
   private static final long PATIENCE_SECONDS = 150;
 
   private final Path programs;
+  private final List<String> prefix;
   private final Map<String, String> environment;
   private final Path directory;
 
@@ -33,7 +34,13 @@ public final class Shell {
    * @param environment over that of this process
    */
   public Shell(Path programs, Path directory, Map<String, String> environment) {
+    this(programs, List.of(), directory, environment);
+  }
+
+  /** Creates a shell that runs every command behind a prefix, which finds it in its own PATH. */
+  Shell(Path programs, List<String> prefix, Path directory, Map<String, String> environment) {
     this.programs = programs;
+    this.prefix = List.copyOf(prefix);
     this.directory = directory;
     this.environment = environment;
   }
@@ -55,7 +62,10 @@ public final class Shell {
   public String run(String... command) {
     Path stderr = directory.resolve("stderr");
     List<String> words = new ArrayList<>(Arrays.asList(command));
-    words.set(0, programs.resolve(command[0]).toString());
+    if (prefix.isEmpty()) {
+      words.set(0, programs.resolve(command[0]).toString());
+    }
+    words.addAll(0, prefix);
     try {
       ProcessBuilder builder = new ProcessBuilder(words).directory(directory.toFile());
       builder

@@ -55,6 +55,7 @@ class ChaosIT {
       assertThat(said.ok().out())
           .containsPattern("seed 1, " + store + ", lease 2 s: [1-9]\\d+ jobs")
           .contains(FAULTS)
+          .doesNotContain("namespaces are unavailable")
           .containsPattern("halted right before [A-Z]")
           .containsPattern("lost +0\n")
           .containsPattern("doubled +0\n");

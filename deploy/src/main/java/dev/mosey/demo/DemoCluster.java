@@ -1,0 +1,106 @@
+package dev.mosey.demo;
+
+import dev.mosey.machines.MachineNodes;
+import dev.mosey.machines.SeparateMachines;
+import dev.mosey.protocol.json.Json;
+import dev.mosey.tools.service.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The demo's three nodes: on separate machines if namespaces work here, else plain local nodes. */
+final class DemoCluster implements AutoCloseable {
+  private static final List<String> NAMES = List.of("alpha", "beta", "gamma");
+  private static final int FIRST_PORT = 17_355;
+
+  private final Path directory;
+  private final SeparateMachines machines;
+  private final String unavailable;
+  private final Path shared;
+  private final Shell shell;
+  private final CleanUp cleanUp;
+
+  /** Prepares the machines; all files go into the given directory. */
+  DemoCluster(Path distribution, Path directory) throws IOException, InterruptedException {
+    this.directory = directory;
+    this.machines = new SeparateMachines(directory.resolve("machines"), distribution, NAMES);
+    this.shared = machines.share(directory.resolve("shared"));
+    this.unavailable = machines.unavailable();
+    Path programs = distribution.resolve("bin");
+    this.shell =
+        unavailable == null
+            ? new Shell(programs, machines.command("alpha", shared), shared, Map.of())
+            : new Shell(programs, shared, Shell.placesIn(directory));
+    this.cleanUp = new CleanUp(this::stop);
+  }
+
+  /** Describes where the nodes run. */
+  String description() {
+    return unavailable == null
+        ? "three simulated machines that share one directory"
+        : "this machine (no separate machines: " + unavailable + ")";
+  }
+
+  void start() throws IOException, InterruptedException {
+    if (unavailable != null) {
+      shell.run("mosixd", "start", "--local", Integer.toString(NAMES.size()));
+      return;
+    }
+    String configured = System.getenv("MOSD_PORT");
+    int from = configured == null ? FIRST_PORT : Integer.parseInt(configured);
+    Set<Integer> ports = new LinkedHashSet<>();
+    while (ports.size() < 2 * NAMES.size()) {
+      ports.add(Ports.free(from, "127.0.0.1", ports));
+    }
+    MachineNodes.start(machines, new ProcessBuilder(), List.copyOf(ports));
+  }
+
+  /** Runs commands on alpha, in the shared directory. */
+  Shell shell() {
+    return shell;
+  }
+
+  Path shared() {
+    return shared;
+  }
+
+  /** Returns the path under which the nodes see a file of this JDK or of the distribution. */
+  Path onNodes(Path file) {
+    Path jdk = Path.of(System.getProperty("java.home"));
+    if (unavailable != null) {
+      return file;
+    }
+    return file.startsWith(jdk)
+        ? SeparateMachines.JDK.resolve(jdk.relativize(file))
+        : SeparateMachines.DISTRIBUTION.resolve(
+            Path.of(System.getProperty("mosey.home")).relativize(file));
+  }
+
+  /** Kills a node with SIGKILL; on a machine of its own, together with its jobs. */
+  void kill(String name) throws IOException {
+    if (unavailable == null) {
+      machines.powerOff(name);
+      return;
+    }
+    Path note = directory.resolve("mosey_key_dir/run/" + name + ".json");
+    ProcessHandle.of(Json.MAPPER.readTree(Files.readString(note)).path("pid").asLong())
+        .orElseThrow(() -> new DemoFailure(name + " is not running"))
+        .destroyForcibly();
+  }
+
+  private void stop() {
+    machines.close();
+    if (unavailable != null) {
+      shell.run("mosixd", "stop");
+    }
+  }
+
+  @Override
+  public void close() {
+    cleanUp.close();
+  }
+}

@@ -1,0 +1,240 @@
+package dev.mosey.machines;
+
+import com.sun.security.auth.module.UnixSystem;
+import dev.mosey.protocol.image.Trees;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Machines made of Linux namespaces. Each has its own home directory, {@code /tmp}, {@code
+ * /var/tmp}, {@code /dev/shm} and host name, and the last one has an additional system library.
+ * Commands run there as an unprivileged user. The machines share the kernel and the network.
+ *
+ * <p>A machine is only a set of directories. Every command mounts them in namespaces of its own, so
+ * no mount outlives the processes that use it. Root is not required where user namespaces work.
+ */
+public final class SeparateMachines implements AutoCloseable {
+  /** The user's home directory on every machine. */
+  public static final Path HOME = Path.of("/home", "user");
+
+  /** Where every machine has the Mosey distribution. */
+  public static final Path DISTRIBUTION = Path.of("/home", "software", "mosey");
+
+  /** Where every machine has the JDK. */
+  public static final Path JDK = DISTRIBUTION.resolveSibling("jdk");
+
+  private static final String USER = "mosey-user";
+  private static final int USER_ID = 61_234;
+  private static final long KILL_TIMEOUT_SECONDS = 60;
+  private static final List<String> OWN_DIRECTORIES = List.of("home", "var/tmp", "tmp");
+  private static final List<String> LIBRARY_DIRECTORIES =
+      List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib");
+
+  private final UnixSystem caller = new UnixSystem();
+  private final Path directory;
+  private final Path memory;
+  private final List<String> names;
+
+  /** The directories that all machines see: from the path inside to the real path. */
+  private final Map<Path, Path> mounts = new LinkedHashMap<>();
+
+  /**
+   * Creates the machines.
+   *
+   * @param directory a new directory for their disks
+   */
+  public SeparateMachines(Path directory, Path distribution, List<String> names)
+      throws IOException {
+    this.directory = Files.createDirectories(directory);
+    this.memory = Files.createTempDirectory(Path.of("/dev/shm"), "mosey-machines-");
+    this.names = List.copyOf(names);
+    mounts.put(DISTRIBUTION, distribution.toRealPath());
+    mounts.put(JDK, Path.of(System.getProperty("java.home")));
+    for (String name : names) {
+      createDisks(name);
+      writeScript(name);
+    }
+  }
+
+  /** Returns why the machines do not work on this system, or null if they do. */
+  public String unavailable() throws IOException, InterruptedException {
+    Process trial =
+        new ProcessBuilder(command(names.getLast(), HOME, "true"))
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(trial.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return trial.waitFor() == 0
+        ? null
+        : output.lines().findFirst().orElse("namespaces are unavailable");
+  }
+
+  /**
+   * Makes a directory visible on all machines under its own path, like an NFS mount, and gives it
+   * to the user. This affects only commands that are started afterwards.
+   */
+  public Path share(Path shared) throws IOException {
+    mounts.put(shared, give(Files.createDirectories(shared)));
+    for (String name : names) {
+      writeScript(name);
+    }
+    return shared;
+  }
+
+  /** Makes the machines' user the owner of a file that the caller has created. */
+  public Path give(Path file) throws IOException {
+    if (isRoot()) {
+      Files.setAttribute(file, "unix:uid", USER_ID, LinkOption.NOFOLLOW_LINKS);
+      Files.setAttribute(file, "unix:gid", USER_ID, LinkOption.NOFOLLOW_LINKS);
+    }
+    return file;
+  }
+
+  /**
+   * Returns the names of the machines. Machine {@code alpha} has the host name {@code pc-alpha}.
+   */
+  public List<String> names() {
+    return names;
+  }
+
+  /** Returns the command line that runs a command on a machine, in the given directory there. */
+  public List<String> command(String name, Path workingDirectory, String... words) {
+    List<String> command =
+        new ArrayList<>(List.of("sh", script(name).toString(), workingDirectory.toString()));
+    command.addAll(List.of(words));
+    return command;
+  }
+
+  /** Returns where the caller finds a file of a machine's home or temporary directories. */
+  public Path file(String name, Path inside) {
+    return directory.resolve(name).resolve(inside.getRoot().relativize(inside));
+  }
+
+  /** Kills every process of a machine, as a power failure would, and waits until they are gone. */
+  public void powerOff(String name) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(KILL_TIMEOUT_SECONDS);
+    for (List<ProcessHandle> left = processes(name); !left.isEmpty(); left = processes(name)) {
+      left.forEach(ProcessHandle::destroyForcibly);
+      if (System.nanoTime() > deadline) {
+        throw new IllegalStateException("cannot kill the processes of " + name + ": " + left);
+      }
+    }
+  }
+
+  /** Kills all processes and frees the shared memory. The caller deletes the disks. */
+  @Override
+  public void close() {
+    names.forEach(this::powerOff);
+    try {
+      Trees.delete(memory);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private boolean isRoot() {
+    return caller.getUid() == 0;
+  }
+
+  private List<ProcessHandle> processes(String name) {
+    Path tmp = file(name, Path.of("/tmp"));
+    return ProcessHandle.allProcesses().filter(process -> hasTmp(process, tmp)).toList();
+  }
+
+  private static boolean hasTmp(ProcessHandle process, Path tmp) {
+    try {
+      return Files.isSameFile(Path.of("/proc", Long.toString(process.pid()), "root", "tmp"), tmp);
+    } catch (IOException exitedOrForeign) {
+      return false;
+    }
+  }
+
+  private Path script(String name) {
+    return directory.resolve(name).resolve("enter");
+  }
+
+  private void createDisks(String name) throws IOException {
+    Path disk = directory.resolve(name);
+    give(Files.createDirectories(file(name, HOME)));
+    for (Path temporary :
+        List.of(disk.resolve("tmp"), disk.resolve("var/tmp"), memory.resolve(name))) {
+      Files.setAttribute(Files.createDirectories(temporary), "unix:mode", 01777);
+    }
+    Files.writeString(Files.createDirectories(disk.resolve("lib")).resolve("libextra.so.1"), name);
+    Path etc = Files.createDirectories(disk.resolve("etc"));
+    extend(etc, "hosts", "127.0.1.1 pc-" + name);
+    extend(etc, "group", USER + ":x:" + USER_ID + ":");
+    extend(etc, "passwd", "%s:x:%d:%d::%s:/bin/sh".formatted(USER, USER_ID, USER_ID, HOME));
+  }
+
+  private static void extend(Path etc, String name, String line) throws IOException {
+    Files.writeString(etc.resolve(name), Files.readString(Path.of("/etc", name)) + line + "\n");
+  }
+
+  private void writeScript(String name) throws IOException {
+    List<String> lines = new ArrayList<>(List.of("set -eu"));
+    String unshare =
+        "unshare --mount --uts --propagation slave" + (isRoot() ? "" : " --map-root-user");
+    lines.add("[ \"$1\" = mount ] || exec " + unshare + " sh \"$0\" mount \"$@\"");
+    lines.add("cd " + quoted(directory.resolve(name)));
+    lines.add("hostname pc-" + name);
+    lines.addAll(mountCommands(name));
+    lines.add("cd \"$2\"; shift 2");
+    lines.add(
+        "unset TMPDIR XDG_RUNTIME_DIR XDG_STATE_HOME XDG_CONFIG_HOME XDG_CACHE_HOME MOSEY_KEY_DIR"
+            + " MOSEY_NODE");
+    lines.add("export HOME=%s JAVA_HOME=%s MOSEY_LOGIN=%s/no-login".formatted(HOME, JDK, HOME));
+    lines.add(
+        "export PATH=%s/bin:%s/bin:/usr/local/bin:/usr/bin:/bin".formatted(DISTRIBUTION, JDK));
+    lines.add(
+        isRoot()
+            ? "USER=%s LOGNAME=%s exec setpriv --reuid %d --regid %d --clear-groups \"$@\""
+                .formatted(USER, USER, USER_ID, USER_ID)
+            : "exec unshare --map-user=%d --map-group=%d \"$@\""
+                .formatted(caller.getUid(), caller.getGid()));
+    Files.write(script(name), lines);
+  }
+
+  /** The paths are relative to the machine's disk, whose own path the last mounts may cover. */
+  private List<String> mountCommands(String name) throws IOException {
+    List<String> commands = new ArrayList<>();
+    if (isRoot()) {
+      commands.add("mount -t overlay -o lowerdir=etc:/etc overlay /etc");
+    }
+    if (name.equals(names.getLast())) {
+      String libraries =
+          LIBRARY_DIRECTORIES.stream()
+              .filter(each -> Files.isDirectory(Path.of(each)))
+              .findFirst()
+              .orElseThrow();
+      commands.add(
+          "mount -t overlay -o lowerdir=lib:%s overlay %s".formatted(libraries, libraries));
+    }
+    for (Map.Entry<Path, Path> mount : mounts.entrySet()) {
+      // A directory that the machine's own directories do not cover is visible anyway.
+      if (OWN_DIRECTORIES.stream().anyMatch(own -> mount.getKey().startsWith("/" + own))) {
+        Path target = Files.createDirectories(file(name, mount.getKey()));
+        commands.add("mount --rbind " + quoted(mount.getValue()) + " " + quoted(target));
+      }
+    }
+    commands.add("mount --bind " + quoted(memory.resolve(name)) + " /dev/shm");
+    return Stream.concat(
+            commands.stream(),
+            OWN_DIRECTORIES.stream()
+                .map(own -> "mount --no-canonicalize --rbind " + own + " /" + own))
+        .toList();
+  }
+
+  private static String quoted(Path path) {
+    return "'" + path.toString().replace("'", "'\\''") + "'";
+  }
+}

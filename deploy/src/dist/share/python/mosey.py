@@ -348,7 +348,7 @@ class Executor(concurrent.futures.Executor):
     max_workers: how many interpreters run at a time; as many as the cluster has room for
     cores, memory: what each of them needs; memory in MB, or like "2G"
     files: files and folders to send along; a function runs in a folder of its own that has them
-    cwd: run in this directory instead, which all nodes must have
+    cwd: run in this directory instead, on the nodes that share it
     python: the interpreter there; the one that runs here
     node: whom to ask, like http://127.0.0.1:7626; found as the tools find it
     submit: any other field of a submit, as share/schema/submit.json has it
@@ -374,6 +374,10 @@ class Executor(concurrent.futures.Executor):
         environment = {name: value for name, value in os.environ.items() if _is_text(name + value)}
         self._fields = {"env": environment, "resources": needs, **submit}
         self._cwd = cwd and os.path.abspath(cwd)
+        if cwd:
+            self._fields["uses_directory"] = self._cwd
+            if not os.path.isabs(cwd) and self._cwd not in ("/", "/tmp", "/var/tmp"):
+                self._fields["files"] = "shared"
         self._archive = _Archive(python, files)
         self._stop = threading.Event()
         self._node = _Node(node, self._stop)

@@ -97,7 +97,11 @@ class SchemasTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "/attached", "/attached/terminal", "/in", "/jar", "/slurm", "/stdin"})
   void aRequestToSubmitFitsItsSchemaIfTheGatewayReadsItAndOnlyThen(String part) throws IOException {
-    JsonNode whole = Json.MAPPER.readTree(GOLDEN.resolve("SubmitRequest.json").toFile());
+    ObjectNode whole =
+        (ObjectNode) Json.MAPPER.readTree(GOLDEN.resolve("SubmitRequest.json").toFile());
+    // The golden file is never regenerated, so it lacks the fields that were added later.
+    whole.put("files", "shared").put("cwd_id", "boot:1:2");
+    whole.put("cwd_marker", "").put("uses_directory", "/data");
     JsonNode schema =
         schemas.json("submit.json").at(part.replaceAll("/", "/properties/") + "/properties");
     assertThat(fields(schema)).isEqualTo(fields(whole.at(part)));

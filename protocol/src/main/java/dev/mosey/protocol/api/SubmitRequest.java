@@ -60,6 +60,15 @@ import java.util.Map;
  * @param retryMemory so many times as much memory it asks for each time it is run again
  * @param collect somebody comes for its results where its directory is not at its home: that is no
  *     failure
+ * @param files {@code shared}: run only on nodes that see the submitter's {@code cwd}; {@code
+ *     local}: any directory with that path will do; absent: decided by the path and the node's
+ *     setting
+ * @param cwdId the {@link dev.mosey.protocol.job.DirectoryId} of {@code cwd} as the submitter sees
+ *     it
+ * @param cwdMarker a {@link dev.mosey.protocol.job.DirectoryMarker} that the submitter has created
+ *     in {@code cwd} after the answer {@code marker_needed}; empty if none could be created
+ * @param usesDirectory for a job with {@code in} or {@code out}: a directory that it changes into,
+ *     which is then checked like the {@code cwd} of other jobs
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record SubmitRequest(
@@ -105,7 +114,107 @@ public record SubmitRequest(
     List<String> template,
     SlurmSpec slurm,
     Double retryMemory,
-    Boolean collect) {
+    Boolean collect,
+    String files,
+    String cwdId,
+    String cwdMarker,
+    String usesDirectory) {
+
+  /** Creates a request that leaves the directory check to the node's defaults. */
+  public SubmitRequest(
+      List<String> command,
+      String kind,
+      String name,
+      String user,
+      Integer priority,
+      Map<String, Double> resources,
+      String array,
+      List<String> entries,
+      Map<String, String> env,
+      String cwd,
+      Blob stdin,
+      String stdoutFile,
+      String stderrFile,
+      Double timeLimitSeconds,
+      Double graceSeconds,
+      Double leaseSeconds,
+      Integer retries,
+      String move,
+      String nodeLoss,
+      Boolean lock,
+      List<String> on,
+      List<String> not,
+      List<String> after,
+      List<String> afterAny,
+      String afterEach,
+      String begin,
+      Boolean hold,
+      Blob jar,
+      String className,
+      Double checkpointSeconds,
+      Attached attached,
+      List<String> where,
+      Blob script,
+      Double idleLimitSeconds,
+      Blob in,
+      List<String> out,
+      String notice,
+      Boolean requireOut,
+      List<List<String>> commands,
+      List<String> template,
+      SlurmSpec slurm,
+      Double retryMemory,
+      Boolean collect) {
+    this(
+        command,
+        kind,
+        name,
+        user,
+        priority,
+        resources,
+        array,
+        entries,
+        env,
+        cwd,
+        stdin,
+        stdoutFile,
+        stderrFile,
+        timeLimitSeconds,
+        graceSeconds,
+        leaseSeconds,
+        retries,
+        move,
+        nodeLoss,
+        lock,
+        on,
+        not,
+        after,
+        afterAny,
+        afterEach,
+        begin,
+        hold,
+        jar,
+        className,
+        checkpointSeconds,
+        attached,
+        where,
+        script,
+        idleLimitSeconds,
+        in,
+        out,
+        notice,
+        requireOut,
+        commands,
+        template,
+        slurm,
+        retryMemory,
+        collect,
+        null,
+        null,
+        null,
+        null);
+  }
+
   /** How many tasks these make; -1: as many as the array says, or one. */
   public int listed() {
     return commands != null ? commands.size() : entries != null ? entries.size() : -1;

@@ -49,6 +49,8 @@ import java.util.stream.Stream;
  *     null
  * @param slurm that it was written for Slurm, or null
  * @param retryMemory so many times as much memory it asks for each time it is run again, or null
+ * @param origin the directory that a host must prove to see under {@code cwd}, or null if any
+ *     directory with that path will do
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobSpec(
@@ -85,7 +87,8 @@ public record JobSpec(
     Staging staging,
     String notice,
     SlurmSpec slurm,
-    Double retryMemory) {
+    Double retryMemory,
+    DirectoryOrigin origin) {
 
   /** Absent lists and maps become empty ones, so that readers need no null checks. */
   public JobSpec {
@@ -95,6 +98,80 @@ public record JobSpec(
     on = on == null ? List.of() : List.copyOf(on);
     not = not == null ? List.of() : List.copyOf(not);
     after = after == null ? List.of() : List.copyOf(after);
+  }
+
+  /** Creates a job that may run in any directory with the path {@code cwd}. */
+  public JobSpec(
+      Kind kind,
+      String name,
+      String user,
+      List<String> command,
+      String cwd,
+      Resources resources,
+      int priority,
+      ArraySpec array,
+      Blob entries,
+      Blob env,
+      Blob stdin,
+      String stdoutFile,
+      String stderrFile,
+      long timeLimitMillis,
+      long graceMillis,
+      long leaseMillis,
+      int retries,
+      MoveMode move,
+      NodeLoss nodeLoss,
+      boolean lock,
+      List<NodeName> on,
+      List<NodeName> not,
+      List<After> after,
+      long beginMillis,
+      Blob jar,
+      String className,
+      long checkpointMillis,
+      Attached attached,
+      Blob script,
+      long idleLimitMillis,
+      Staging staging,
+      String notice,
+      SlurmSpec slurm,
+      Double retryMemory) {
+    this(
+        kind,
+        name,
+        user,
+        command,
+        cwd,
+        resources,
+        priority,
+        array,
+        entries,
+        env,
+        stdin,
+        stdoutFile,
+        stderrFile,
+        timeLimitMillis,
+        graceMillis,
+        leaseMillis,
+        retries,
+        move,
+        nodeLoss,
+        lock,
+        on,
+        not,
+        after,
+        beginMillis,
+        jar,
+        className,
+        checkpointMillis,
+        attached,
+        script,
+        idleLimitMillis,
+        staging,
+        notice,
+        slurm,
+        retryMemory,
+        null);
   }
 
   /** One that was not written for Slurm, and asks for the same memory each time it is run. */
@@ -247,11 +324,13 @@ public record JobSpec(
 
   /**
    * Whether a repeated submit may be taken for this one: alike but for the environment, which is
-   * another in every shell, and the time to begin, which may be relative.
+   * another in every shell, the time to begin, which may be relative, and the result of the
+   * directory check.
    */
   public boolean asksTheSameAs(JobSpec other) {
     return equals(
-        other.with(other.command, other.array, other.entries, env, beginMillis, other.resources));
+        other.with(
+            other.command, other.array, other.entries, env, beginMillis, other.resources, origin));
   }
 
   /**
@@ -259,14 +338,19 @@ public record JobSpec(
    * others. Hosts of older versions can't read a list of indices.
    */
   public JobSpec ofTask(List<String> words) {
-    return with(words, null, null, env, beginMillis, resources);
+    return with(words, null, null, env, beginMillis, resources, origin);
   }
 
   /** The same that asks for so much memory. */
   public JobSpec withMemory(double megabytes) {
     SortedMap<String, Double> asked = new TreeMap<>(resources.amounts());
     asked.put(Resources.MEMORY_MB, megabytes);
-    return with(command, array, entries, env, beginMillis, new Resources(asked));
+    return with(command, array, entries, env, beginMillis, new Resources(asked), origin);
+  }
+
+  /** Returns a copy that runs only on nodes that see this directory; null lifts the restriction. */
+  public JobSpec withOrigin(DirectoryOrigin newOrigin) {
+    return with(command, array, entries, env, beginMillis, resources, newOrigin);
   }
 
   private JobSpec with(
@@ -275,7 +359,8 @@ public record JobSpec(
       Blob newEntries,
       Blob newEnv,
       long newBegin,
-      Resources newResources) {
+      Resources newResources,
+      DirectoryOrigin newOrigin) {
     return new JobSpec(
         kind,
         name,
@@ -310,7 +395,8 @@ public record JobSpec(
         staging,
         notice,
         slurm,
-        retryMemory);
+        retryMemory,
+        newOrigin);
   }
 
   /** Whether it starts at once, whatever the load. */
@@ -328,9 +414,20 @@ public record JobSpec(
     return kind == Kind.COMMAND && move == MoveMode.LIVE;
   }
 
-  /** Whether whoever submitted it lets it run on this node. */
+  /** Returns the nodes that the submitter or the directory check has ruled out. */
+  public List<NodeName> excludedNodes() {
+    return origin == null
+        ? not
+        : Stream.concat(
+                not.stream(), origin.excluded().stream().map(DirectoryOrigin.Exclusion::node))
+            .toList();
+  }
+
+  /** Returns whether the submitter and the directory check allow the job to run on this node. */
   public boolean mayRunOn(NodeName node) {
-    return (on.isEmpty() || on.contains(node)) && !not.contains(node);
+    return (on.isEmpty() || on.contains(node))
+        && !not.contains(node)
+        && (origin == null || origin.exclusionOf(node) == null);
   }
 
   /** Whether what a lost host ran is run again. */

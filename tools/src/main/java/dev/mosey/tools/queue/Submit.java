@@ -84,17 +84,23 @@ public final class Submit {
     return new Wish(submit.body(tasks), tasks.list());
   }
 
-  private int submit(Wish wish) {
-    boolean dry = in.has(DRY_RUN);
+  private Answer send(Wish wish, String key) {
     Request request =
-        Request.send("POST", dry ? "/jobs?dry_run=true" : "/jobs", wish.body())
-            .with("Idempotency-Key", key());
+        Request.send("POST", in.has(DRY_RUN) ? "/jobs?dry_run=true" : "/jobs", wish.body())
+            .with("Idempotency-Key", key);
     if (wish.list() != null) {
       request = request.with("entries", wish.list().file()).patient(LIST_PATIENCE);
     }
-    Answer answer = run.client().submit(request);
-    JsonValue result = answer.json();
-    if (dry) {
+    return run.client().submit(request);
+  }
+
+  private int submit(Wish wish) {
+    String key = key();
+    JsonValue result = WorkingDirectory.submit(wish.body(), () -> send(wish, key)).json();
+    if (result.has("warning") && run.mode() != Mode.JSON) {
+      run.note("warning: " + result.text("warning"));
+    }
+    if (in.has(DRY_RUN)) {
       return printDry(result);
     }
     String id = result.text("id");
@@ -237,7 +243,7 @@ public final class Submit {
     body.put("entries", tasks.entries());
     body.put("template", tasks.template()).put("commands", tasks.commands());
     body.put("env", new Export(run).variables());
-    body.put("cwd", files.directory(in.text(CWD)).toString());
+    describeDirectory(body);
     body.put("stdout_file", absolute(STDOUT));
     body.put("stderr_file", absolute(STDERR));
     body.put("time_limit_seconds", timeLimit());
@@ -267,6 +273,16 @@ public final class Submit {
     body.put("require_out", in.has(REQUIRE_OUT) ? true : null);
     body.put("notify", in.text(NOTIFY));
     return body;
+  }
+
+  private void describeDirectory(JsonValue.Members body) {
+    Path directory = files.directory(in.text(CWD));
+    String mode = in.text(WorkingDirectory.FILES);
+    if (in.has(IN) || in.has(OUT)) {
+      body.put("cwd", directory.toString()).put("files", mode);
+    } else {
+      WorkingDirectory.describe(body, run.caller(), directory, in.has(CWD), mode);
+    }
   }
 
   private Double retryMemory() {

@@ -219,6 +219,7 @@ public final class SubmitOptions {
       ENV,
       EXPORT,
       CWD,
+      WorkingDirectory.FILES,
       STDIN,
       STDOUT,
       STDERR,

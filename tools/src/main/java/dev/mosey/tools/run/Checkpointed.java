@@ -107,10 +107,11 @@ final class Checkpointed {
     body.put("stdin", isInputAFile() ? new Files(run).upload("-") : null);
     listen();
     if (!run.in().has(SAVE_TO)) {
-      return follow(Mosrun.submit(run.client(), body), null);
+      return follow(Mosrun.submit(run, run.client(), body), null);
     }
     CheckpointFile file =
-        CheckpointFile.create(run, run.in().text(SAVE_TO), () -> Mosrun.submit(run.client(), body));
+        CheckpointFile.create(
+            run, run.in().text(SAVE_TO), () -> Mosrun.submit(run, run.client(), body));
     return follow(file.id(), file);
   }
 

@@ -100,7 +100,7 @@ final class CommandFile {
 
   private boolean succeeds(String line) {
     try (Client client = Client.of(run.caller(), run.in().text(Common.NODE), run.keys())) {
-      String id = Mosrun.submit(client, wish.body(List.of("/bin/sh", "-c", line)));
+      String id = Mosrun.submit(run, client, wish.body(List.of("/bin/sh", "-c", line)));
       Session session =
           new Session(
               client,

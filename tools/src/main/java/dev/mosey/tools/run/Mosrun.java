@@ -19,6 +19,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.node.Migrate;
 import dev.mosey.tools.queue.Ids;
 import dev.mosey.tools.queue.Mosq;
+import dev.mosey.tools.queue.WorkingDirectory;
 import java.io.InputStream;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -192,7 +193,7 @@ public final class Mosrun {
     String id =
         joins
             ? Ids.one(run, run.in().text(ATTACH))
-            : submit(run.client(), new Wish(run, queued).checked(run.in().operands()));
+            : submit(run, run.client(), new Wish(run, queued).checked(run.in().operands()));
     Session session =
         new Session(
             run.client(),
@@ -250,13 +251,21 @@ public final class Mosrun {
   }
 
   /** Gives a program to the cluster; its id. A repetition is told by the key. */
-  static String submit(Client client, JsonValue.Members body) {
+  static String submit(Run run, Client client, JsonValue.Members body) {
     byte[] random = new byte[KEY_BYTES];
     new SecureRandom().nextBytes(random);
-    Request request =
-        Request.send("POST", "/jobs", body)
-            .with("Idempotency-Key", HexFormat.of().formatHex(random));
-    return client.submit(request).json().text("id");
+    String key = HexFormat.of().formatHex(random);
+    JsonValue result =
+        WorkingDirectory.submit(
+                body,
+                () ->
+                    client.submit(Request.send("POST", "/jobs", body).with("Idempotency-Key", key)))
+            .json();
+    if (result.has("warning")) {
+      run.note("warning: " + result.text("warning"));
+      run.caller().err().flush();
+    }
+    return result.text("id");
   }
 
   /** Nothing happens, and whoever typed it can't see why. */

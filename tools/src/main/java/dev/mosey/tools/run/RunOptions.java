@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.queue.WorkingDirectory;
 import java.util.List;
 
 /** What {@code mosrun} can be told: MOSIX's letters, and longer names where there are some. */
@@ -148,6 +149,7 @@ final class RunOptions {
                 BATCH,
                 ARGUMENT_0,
                 CWD,
+                WorkingDirectory.FILES,
                 MOVE,
                 NO_INPUT,
                 NO_TERMINAL,

@@ -16,6 +16,7 @@ import dev.mosey.tools.output.Units;
 import dev.mosey.tools.queue.Export;
 import dev.mosey.tools.queue.Ids;
 import dev.mosey.tools.queue.SubmitOptions;
+import dev.mosey.tools.queue.WorkingDirectory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +53,7 @@ final class Wish {
   JsonValue.Members checked(List<String> command) {
     JsonValue.Members body = body(command);
     if (!in.has(PURE_CPU)) {
-      Slips.check(run, command, Path.of(directory()));
+      Slips.check(run, command, directory());
     }
     return body;
   }
@@ -66,7 +67,16 @@ final class Wish {
     body.put("resources", resources());
     String beside = in.has(BESIDE) ? Ids.one(run, in.text(BESIDE)) : null;
     body.put("env", beside == null ? environment() : ofTerminal());
-    body.put("cwd", beside == null ? directory() : "/");
+    if (beside == null) {
+      WorkingDirectory.describe(
+          body,
+          run.caller(),
+          directory(),
+          namedDirectory() != null,
+          in.text(WorkingDirectory.FILES));
+    } else {
+      body.put("cwd", "/");
+    }
     JsonValue.Members terminal = terminal();
     boolean moves = terminal == null && moves();
     body.put("move", moves ? "live" : "never");
@@ -209,14 +219,19 @@ final class Wish {
     return variables;
   }
 
-  private String directory() {
+  private Path directory() {
+    String named = namedDirectory();
+    return named == null ? run.caller().workingDirectory() : run.caller().folder(named);
+  }
+
+  private String namedDirectory() {
     for (Option option : List.of(CWD, NATIVE, BATCH)) {
       String text = in.text(option);
       if (text != null && !text.isEmpty()) {
-        return run.caller().folder(text).toString();
+        return text;
       }
     }
-    return run.caller().workingDirectory().toString();
+    return null;
   }
 
   /** The nodes among which it must run; empty: any. */

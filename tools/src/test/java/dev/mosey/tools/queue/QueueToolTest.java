@@ -2,6 +2,7 @@ package dev.mosey.tools.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.ToolTestBase;
 import dev.mosey.tools.Typist.Seen;
@@ -82,6 +83,8 @@ class QueueToolTest extends ToolTestBase {
                 + "\"priority\":10,\"resources\":{\"cores\":1.5,\"memory_mb\":2048},"
                 + "\"array\":\"1-9%2\",\"env\":{\"K\":\"V=W\"},\"cwd\":\""
                 + directory
+                + "\",\"cwd_id\":\""
+                + DirectoryId.of(directory)
                 + "\",\"stdout_file\":\""
                 + directory.resolve("out.txt")
                 + "\",\"time_limit_seconds\":5400,\"lease_seconds\":5,\"retries\":3,"

@@ -2,6 +2,7 @@ package dev.mosey.tools.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.tools.ToolTestBase;
 import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
@@ -36,10 +37,11 @@ class WishTest extends ToolTestBase {
   private String difference(JsonValue plain, String options) {
     JsonValue.Members difference = new JsonValue.Members();
     JsonValue asked = asked(options);
-    plain
-        .members()
-        .keySet()
+    plain.members().keySet().stream()
+        .filter(name -> !name.equals("cwd_id"))
         .forEach(name -> assertThat(asked.has(name)).as("%s of %s", name, asked).isTrue());
+    // The id belongs to the submitter's own directory, and is left out for a path on the node.
+    assertThat(asked.has("cwd_id")).isEqualTo(asked.get("cwd").equals(plain.get("cwd")));
     asked
         .members()
         .forEach(
@@ -91,6 +93,8 @@ class WishTest extends ToolTestBase {
         .hasToString(
             "{\"command\":[\"./sim\",\"name\"],\"kind\":\"command\",\"env\":\"-\",\"cwd\":\""
                 + directory
+                + "\",\"cwd_id\":\""
+                + DirectoryId.of(directory)
                 + "\",\"move\":\"never\",\"node_loss\":\"fail\",\"attached\":{\"now\":true}}");
   }
 

@@ -1,9 +1,11 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.KeptRoom;
@@ -135,6 +137,11 @@ public final class Obstacles {
 
   /** What waiting does not change, or null. */
   static String lasting(JobSpec spec, NodeState state) {
+    DirectoryOrigin origin = spec.origin();
+    DirectoryOrigin.Verdict excluded = origin == null ? null : origin.exclusionOf(state.name());
+    if (excluded != null) {
+      return DirectoryRules.obstacle(excluded, origin);
+    }
     if (!spec.mayRunOn(state.name())) {
       return spec.on().isEmpty() || spec.on().contains(state.name())
           ? "the job must not run here"

@@ -304,7 +304,8 @@ final class Node {
         halt,
         parts.carried(),
         parts.cluster()::otherKinds,
-        users);
+        users,
+        spec -> this.gateway.directoryObstacle(spec));
   }
 
   private SchedulerParts schedulerParts() {
@@ -566,7 +567,8 @@ final class Node {
                 ThreadLocalRandom::current),
             new AttachedStreams(parts.self().node()::equals, blobServer.attachments(), fetcher),
             parts.store().directory().path(),
-            users);
+            users,
+            parts.deputy());
     return new Gateway(system, wanted, blocking);
   }
 }

@@ -27,6 +27,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
@@ -133,6 +134,7 @@ public final class Gateway {
    * @param attached the streams of attached programs
    * @param data its data directory
    * @param users whose files it reads
+   * @param isDeputy whether this node stands in for a lost home
    */
   public record Parts(
       Actors actors,
@@ -155,7 +157,8 @@ public final class Gateway {
       LinkProbe probe,
       AttachedStreams attached,
       Path data,
-      Users users) {}
+      Users users,
+      boolean isDeputy) {}
 
   private final Federation federation;
   private final ClusterQueries everywhere;
@@ -163,6 +166,7 @@ public final class Gateway {
   private final JobsApi jobs;
   private final NodesApi nodes;
   private final LinksApi links;
+  private final DirectoriesApi directories;
   private final ActorSystem<?> system;
   private final Api api = new Api();
   private final HttpServer server;
@@ -194,25 +198,9 @@ public final class Gateway {
             word,
             everywhere,
             blocking);
-    SubmitApi submit =
-        new SubmitApi(
-            self,
-            parts.keepsBooks(),
-            new SubmitRules(
-                settings.leaseShort(),
-                settings.leaseLong(),
-                settings.grace(),
-                settings.commandsMove(),
-                Tunes.DEFAULTS),
-            () -> asking.loads(view -> new Tunes(view.tuneSet())),
-            parts.blobs(),
-            jobs,
-            numbers,
-            everywhere,
-            nodes,
-            parts.clock(),
-            blocking);
-    submit.register(api);
+    this.directories = new DirectoriesApi(everywhere, parts.users(), parts.isDeputy(), blocking);
+    directories.register(api);
+    submitApi(parts, asking, numbers, blocking).register(api);
     jobs.register(api);
     nodes.register(api);
     new MigrateApi(asking, self, reader, everywhere, parts.clock()).register(api);
@@ -236,6 +224,34 @@ public final class Gateway {
         "GET", "local/dependency/*", (request, id) -> dependencyHere(JobId.parse(id.getFirst())));
     describe(blocking);
     this.server = HttpRoutes.of(asking, parts, everywhere, jobs, api, blocking);
+  }
+
+  private SubmitApi submitApi(Parts parts, Asking asking, JobNumbers numbers, Executor blocking) {
+    GatewaySettings settings = parts.settings();
+    return new SubmitApi(
+        everywhere.self(),
+        parts.keepsBooks(),
+        new SubmitRules(
+            settings.leaseShort(),
+            settings.leaseLong(),
+            settings.grace(),
+            settings.commandsMove(),
+            Tunes.DEFAULTS),
+        () -> asking.loads(view -> new Tunes(view.tuneSet())),
+        parts.blobs(),
+        jobs,
+        numbers,
+        everywhere,
+        nodes,
+        new SubmitDirectoryCheck(
+            everywhere, directories.verifier(), parts.users(), settings.files(), parts.isDeputy()),
+        parts.clock(),
+        blocking);
+  }
+
+  /** Returns why this node may not run the job in its working directory. Never fails. */
+  public CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
+    return directories.verifier().obstacle(spec);
   }
 
   private void describe(Executor blocking) {

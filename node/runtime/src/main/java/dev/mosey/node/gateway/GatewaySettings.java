@@ -1,6 +1,7 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.config.Section;
+import dev.mosey.policy.files.FilesMode;
 import dev.mosey.protocol.job.MoveMode;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.List;
  * @param leaseLong lease of a command that would lose its work
  * @param grace between SIGTERM and SIGKILL, when a submit does not say
  * @param commandsMove how commands move, when a submit does not say
+ * @param files whether hosts must share the working directory, when a submit does not say
  * @param eventsKept most events that are kept for those who come back
  * @param eventWatchers most clients that follow the events at once
  * @param eventHeartbeat between two signs of life on a stream of events
@@ -33,6 +35,7 @@ public record GatewaySettings(
     Duration leaseLong,
     Duration grace,
     MoveMode commandsMove,
+    FilesMode files,
     int eventsKept,
     int eventWatchers,
     Duration eventHeartbeat,
@@ -76,6 +79,7 @@ public record GatewaySettings(
         section.duration("lease-long", Duration.ofSeconds(1), Duration.ofDays(7)),
         section.duration("grace", Duration.ZERO, Duration.ofHours(1)),
         section.parsed("commands-move", GatewaySettings::moveMode),
+        section.parsed("files", FilesMode::parse),
         section.whole("events-kept", 10, 1_000_000),
         section.whole("event-watchers", 1, 10_000),
         section.duration("event-heartbeat", Duration.ofMillis(100), Duration.ofMinutes(1)),

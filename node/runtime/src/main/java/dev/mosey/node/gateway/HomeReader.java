@@ -7,6 +7,7 @@ import dev.mosey.node.home.HomeView;
 import dev.mosey.node.home.JobHistory;
 import dev.mosey.node.store.OutputStore;
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.TaskRuns;
 import dev.mosey.policy.home.WhyWaiting;
@@ -265,7 +266,11 @@ final class HomeReader implements JobReader {
         .thenCompose(
             known ->
                 candidates(view, job, known.waiting(), known.spec(), node)
-                    .thenApply(nodes -> Why.of(view, known.waiting(), known.loss(), nodes, node)));
+                    .thenApply(nodes -> Why.of(view, known.waiting(), known.loss(), nodes, node))
+                    .thenApply(
+                        why ->
+                            Why.withRemark(
+                                why, known.spec().flatMap(DirectoryRules::confinement))));
   }
 
   /** Where it could run: asked only of what waits for room, or of a node that was named. */

@@ -2,6 +2,7 @@ package dev.mosey.node.gateway;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
 import dev.mosey.policy.place.HomeChoice;
@@ -61,6 +62,7 @@ final class SubmitApi {
   private final JobNumbers numbers;
   private final ClusterQueries everywhere;
   private final NodesApi nodes;
+  private final SubmitDirectoryCheck directories;
   private final InstantSource clock;
   private final Executor blocking;
 
@@ -74,6 +76,7 @@ final class SubmitApi {
       JobNumbers numbers,
       ClusterQueries everywhere,
       NodesApi nodes,
+      SubmitDirectoryCheck directories,
       InstantSource clock,
       Executor blocking) {
     this.self = self;
@@ -85,6 +88,7 @@ final class SubmitApi {
     this.numbers = numbers;
     this.everywhere = everywhere;
     this.nodes = nodes;
+    this.directories = directories;
     this.clock = clock;
     this.blocking = blocking;
   }
@@ -116,8 +120,20 @@ final class SubmitApi {
   private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest wanted) {
     return tunes
         .get()
-        .thenApplyAsync(now -> specify(wanted, request, rules.with(now)), blocking)
-        .thenCompose(spec -> send(request, wanted, spec));
+        .thenApplyAsync(
+            now -> directories.apply(wanted, specify(wanted, request, rules.with(now))), blocking)
+        .thenCompose(
+            checked ->
+                send(request, wanted, checked.spec())
+                    .thenApply(answer -> withWarning(answer, checked.warning())));
+  }
+
+  private static ApiResponse withWarning(ApiResponse answer, String warning) {
+    if (warning == null || answer.status() >= 300) {
+      return answer;
+    }
+    ObjectNode body = Json.parse(answer.body(), ObjectNode.class).put("warning", warning);
+    return new ApiResponse(answer.status(), Json.bytes(body));
   }
 
   private JobSpec specify(SubmitRequest wanted, ApiRequest request, SubmitRules now) {
@@ -257,7 +273,9 @@ final class SubmitApi {
               BooksReply.Accepted accepted = accepted(reply);
               if (forAnother && leavesFiles(spec)) {
                 String note = "it is kept on " + self + ": that is where its files are written";
-                return CompletableFuture.completedFuture(answer(accepted, note));
+                Optional<String> notes =
+                    joined(Optional.of(note), DirectoryRules.confinement(spec));
+                return CompletableFuture.completedFuture(answer(accepted, notes.orElseThrow()));
               }
               return note(spec).thenApply(note -> answer(accepted, note.orElse(null)));
             });
@@ -291,13 +309,18 @@ final class SubmitApi {
   /** What whoever submits it should know; asked only of a job that wants something special. */
   private CompletableFuture<Optional<String>> note(JobSpec spec) {
     boolean runsAnywhere =
-        spec.on().isEmpty() && spec.not().isEmpty() && spec.resources().equals(ONE_CORE);
+        spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : nodes
             .hopeless(spec)
             .thenApply(why -> why.map(text -> "no node can run this now: " + text))
-            .exceptionally(busy -> Optional.empty()); // it has been taken in all the same
+            .exceptionally(busy -> Optional.empty()) // The job has been accepted regardless.
+            .thenApply(hopeless -> joined(hopeless, DirectoryRules.confinement(spec)));
+  }
+
+  private static Optional<String> joined(Optional<String> first, Optional<String> second) {
+    return Stream.concat(first.stream(), second.stream()).reduce((a, b) -> a + "; " + b);
   }
 
   private static ApiResponse answer(BooksReply.Accepted accepted, String note) {

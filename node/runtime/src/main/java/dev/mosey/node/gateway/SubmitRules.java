@@ -253,6 +253,7 @@ record SubmitRules(
     texts.put("name", request.name());
     texts.put("user", request.user());
     texts.put("cwd", request.cwd());
+    texts.put("uses_directory", request.usesDirectory());
     texts.put("stdout_file", request.stdoutFile());
     texts.put("stderr_file", request.stderrFile());
     texts.put("class_name", request.className());

@@ -87,6 +87,20 @@ final class Why {
         stays);
   }
 
+  /** Appends a remark to the summary, if there is one. */
+  static WhyView withRemark(WhyView why, Optional<String> remark) {
+    return new WhyView(
+        why.id(),
+        why.state(),
+        why.summary() + remark.map(text -> "; " + text).orElse(""),
+        why.reason(),
+        why.nodes(),
+        why.moves(),
+        why.recoverySeconds(),
+        why.figures(),
+        why.stays());
+  }
+
   /** Each move as its ledger has it; the home's own line where no ledger does. */
   private static List<MoveView> judged(List<MoveView> moves, List<MoveView> lines) {
     return moves.stream()

@@ -104,7 +104,9 @@ final class OrderPages {
     for (String resource : spec.resources().amounts().keySet()) {
       bytes += text(resource) + WORD_BYTES;
     }
-    return bytes + (spec.on().size() + spec.not().size() + spec.after().size()) * ORDER_BYTES;
+    int named = spec.on().size() + spec.excludedNodes().size() + spec.after().size();
+    int sharing = spec.origin() == null ? 0 : 1 + spec.origin().sharedWith().size();
+    return bytes + (named + sharing) * ORDER_BYTES;
   }
 
   private static int blob(Blob blob) {

@@ -189,6 +189,25 @@ final class BodyFactory {
    * @param tell gets {@link ProcessCommand.Ready}
    */
   void prepare(StartBody start, Consumer<ProcessCommand> tell) {
+    directoryObstacle(start.spec())
+        .thenAccept(
+            obstacle -> {
+              if (obstacle.isEmpty()) {
+                fetchAndMake(start, tell);
+              } else {
+                BodyEvent.Refused refused =
+                    new BodyEvent.Refused(RefusalCode.NO_DIRECTORY, obstacle.get());
+                tell.accept(new ProcessCommand.Ready(null, refused));
+              }
+            });
+  }
+
+  /** Returns why this node may not run the job in its working directory. Never fails. */
+  CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
+    return parts.directoryObstacle().apply(spec);
+  }
+
+  private void fetchAndMake(StartBody start, Consumer<ProcessCommand> tell) {
     JobSpec spec = start.spec();
     Blob image = start.image() == null ? null : start.image().blob();
     String obstacle = start.image() == null ? null : obstacle(start.image());

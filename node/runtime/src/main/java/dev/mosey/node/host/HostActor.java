@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -264,12 +265,20 @@ final class HostActor {
     if (input.unable() != null) {
       handle(input);
     } else if (warming.put(offer.id(), input) == null) {
-      CompletableFuture.completedFuture(offer)
-          .thenCompose(wanted -> bodies.expect(source, wanted))
+      CompletableFuture<Optional<String>> directory = bodies.directoryObstacle(offer.spec());
+      directory
+          .thenCompose(
+              obstacle ->
+                  obstacle.isEmpty()
+                      ? bodies.expect(source, offer)
+                      : CompletableFuture.<Void>completedFuture(null))
           .orTimeout(parts.guests().offerMillis() * 3 / 4, TimeUnit.MILLISECONDS)
           .whenComplete(
               (done, failure) -> {
-                String lacks = bodies.lacks(offer.spec(), failure);
+                String lacks =
+                    directory
+                        .getNow(Optional.of("it is still checking the job's working directory"))
+                        .orElseGet(() -> bodies.lacks(offer.spec(), failure));
                 context.getSelf().tell(new Warmed(offer.id(), lacks));
               });
     }

@@ -29,8 +29,11 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -91,6 +94,7 @@ public final class ProcessHost {
    * @param carried what the daemon before this one has handed over, or null
    * @param others of which kinds the other nodes are; null among them of who does not say
    * @param users for whom it runs them
+   * @param directoryObstacle tells why this node may not run a job in its working directory
    */
   public record Parts(
       Post post,
@@ -110,7 +114,8 @@ public final class ProcessHost {
       Consumer<Object> passing,
       HandedOver carried,
       Supplier<List<MachineKind>> others,
-      Users users) {}
+      Users users,
+      Function<JobSpec, CompletableFuture<Optional<String>>> directoryObstacle) {}
 
   /** What a process host understands. */
   public sealed interface Command

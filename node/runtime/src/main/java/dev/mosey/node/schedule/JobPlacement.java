@@ -256,7 +256,7 @@ final class JobPlacement {
       if (!head.spec().on().isEmpty()) {
         candidates = new TreeSet<>(head.spec().on());
       }
-      candidates.removeAll(head.spec().not());
+      candidates.removeAll(head.spec().excludedNodes());
       candidates.removeIf(host -> head.spec().resources().lackedBy(picture.has(host)) != null);
       candidates.removeAll(picture.forbidden(self));
       if (!candidates.isEmpty() && head.avoid().containsAll(candidates)) {

@@ -18,11 +18,13 @@ import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.Prospect;
 import dev.mosey.policy.balance.Situation;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.DirectoryOrigin;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -284,7 +286,7 @@ final class OutgoingMoves {
   }
 
   private Candidate candidate(GuestView guest, ClusterView picture, Times now) {
-    List<NodeName> not = new ArrayList<>(guest.spec().not());
+    List<NodeName> not = new ArrayList<>(guest.spec().excludedNodes());
     not.addAll(picture.forbidden(guest.id().home()));
     long resident = Math.max(0, now.wall() - guest.arrivedAtMillis());
     return new Candidate(
@@ -468,7 +470,22 @@ final class OutgoingMoves {
       return MoveOutcome.refused(wish.id(), wish.target() + " is no member that answers");
     }
     if (wish.target() == null) {
-      return null;
+      boolean isAtOrigin =
+          guest.spec().origin() != null && guest.spec().origin().node().equals(self);
+      return DirectoryRules.confinement(guest.spec())
+          .filter(
+              line ->
+                  isAtOrigin
+                      && picture.hosts().stream()
+                          .noneMatch(host -> !host.equals(self) && guest.spec().mayRunOn(host)))
+          .map(line -> MoveOutcome.refused(wish.id(), line))
+          .orElse(null);
+    }
+    DirectoryOrigin origin = guest.spec().origin();
+    DirectoryOrigin.Verdict excluded = origin == null ? null : origin.exclusionOf(wish.target());
+    if (excluded != null) {
+      String obstacle = DirectoryRules.obstacle(excluded, origin);
+      return MoveOutcome.refused(wish.id(), wish.target() + ": " + obstacle);
     }
     MachineKind needs = needs(guest, picture);
     MachineKind there = MachineKind.in(picture.has(wish.target()));

@@ -77,8 +77,8 @@ export function askForJob(steer, store) {
       const body = request(wish), text = JSON.stringify(body);
       // Whoever sends the same once more, since no answer came, wants one job.
       if (text !== sent.text) { sent = { text, key: crypto.randomUUID() }; }
-      const { id } = await send("POST", "/jobs", body, { "Idempotency-Key": sent.key });
-      steer.say(id + " is submitted");
+      const { id, note, warning } = await send("POST", "/jobs", body, { "Idempotency-Key": sent.key });
+      steer.say([id + " is submitted", note, warning].filter(Boolean).join("; "));
       steer.look();
       location.hash = "#/job/" + id;
     },

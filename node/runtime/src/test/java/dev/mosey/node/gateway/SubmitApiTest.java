@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.Post;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.FilesMode;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.HostId;
@@ -51,6 +53,7 @@ class SubmitApiTest {
             new JobNumbers(BETA, List::of, null),
             new ClusterQueries(BETA, this::cluster, federation, null),
             null,
+            new SubmitDirectoryCheck(null, null, Users.ONE, FilesMode.SHARED, false),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);

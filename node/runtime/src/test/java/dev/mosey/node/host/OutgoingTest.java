@@ -7,6 +7,8 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class OutgoingTest {
@@ -31,7 +33,8 @@ class OutgoingTest {
             null,
             null,
             null,
-            null);
+            null,
+            spec -> CompletableFuture.completedFuture(Optional.empty()));
     Report report = new Report(new HostId(NodeName.of("beta"), 1), 1, null, List.of());
     WireMessage sent = new Outgoing(parts, (id, incarnation) -> false).asSent(report);
     assertThat(sent).isEqualTo(report.from("this one"));

@@ -105,7 +105,8 @@ final class ProcessFixture implements AutoCloseable {
             effect -> {},
             null,
             List::of,
-            users);
+            users,
+            spec -> CompletableFuture.completedFuture(Optional.empty()));
     this.bodies = new BodyFactory(parts, () -> {});
     this.heart = Thread.ofVirtual().start(this::beat);
   }

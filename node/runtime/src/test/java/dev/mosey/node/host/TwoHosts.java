@@ -29,6 +29,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +94,8 @@ final class TwoHosts implements AutoCloseable {
                 effect -> {},
                 null,
                 List::of,
-                Users.ONE)));
+                Users.ONE,
+                spec -> CompletableFuture.completedFuture(Optional.empty()))));
   }
 
   private BlobSource source(NodeName node) {

@@ -1,0 +1,136 @@
+package dev.mosey.policy.files;
+
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.DirectoryOrigin.Exclusion;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Decides which jobs need the submitter's working directory, and words the outcome for users. */
+public final class DirectoryRules {
+  /** Bounds the size of a job record. Nodes beyond this number are checked when a task arrives. */
+  static final int RECORDED_NODES_MAX = 64;
+
+  private static final int NAMED_NODES_MAX = 4;
+
+  /** Every machine has these directories, and nobody expects them to be shared. */
+  private static final Set<String> NODE_LOCAL = Set.of("/", "/tmp", "/var/tmp");
+
+  private DirectoryRules() {}
+
+  /**
+   * Returns whether hosts must prove that they see the submitter's directory.
+   *
+   * @param requested the value of {@code --files}, or null
+   * @param setting the node's default
+   * @param cwd the normalized working directory
+   * @param isSubmittersOwn whether {@code cwd} is the submitter's current directory or lies in
+   *     their home directory
+   */
+  public static boolean needsProof(
+      FilesMode requested, FilesMode setting, String cwd, boolean isSubmittersOwn) {
+    if (requested != null) {
+      return requested == FilesMode.SHARED;
+    }
+    return setting == FilesMode.SHARED && isSubmittersOwn && !NODE_LOCAL.contains(cwd);
+  }
+
+  /** Records the verdicts of a check for a job. Undetermined nodes are left for a later check. */
+  public static DirectoryOrigin origin(
+      NodeName node, String path, String id, Map<NodeName, Verdict> verdicts) {
+    List<NodeName> sharedWith = new ArrayList<>();
+    List<Exclusion> excluded = new ArrayList<>();
+    for (Map.Entry<NodeName, Verdict> entry : new TreeMap<>(verdicts).entrySet()) {
+      Verdict verdict = entry.getValue();
+      if (verdict == Verdict.UNKNOWN || entry.getKey().equals(node)) {
+        continue;
+      }
+      if (verdict == Verdict.SAME && sharedWith.size() < RECORDED_NODES_MAX) {
+        sharedWith.add(entry.getKey());
+      } else if (verdict != Verdict.SAME && excluded.size() < RECORDED_NODES_MAX) {
+        excluded.add(new Exclusion(entry.getKey(), verdict));
+      }
+    }
+    return new DirectoryOrigin(node, path, id, sharedWith, excluded);
+  }
+
+  /** Explains why a node with this verdict cannot run a job; null for {@code SAME}. */
+  public static String obstacle(Verdict verdict, DirectoryOrigin origin) {
+    String path = origin.path();
+    return switch (verdict) {
+      case SAME -> null;
+      case DIFFERENT -> "its " + path + " is not the same directory as on " + origin.node();
+      case MISSING -> "it has no directory " + path;
+      case READ_ONLY -> "it cannot prove that it shares the read-only directory " + path;
+      case OLD_VERSION -> "it runs an older Mosey, which cannot prove that it shares " + path;
+      case UNKNOWN -> "it could not check with " + origin.node() + " whether it shares " + path;
+    };
+  }
+
+  /**
+   * Returns the line that tells the user that the directory keeps a job on one node, if it does.
+   */
+  public static Optional<String> confinement(JobSpec spec) {
+    DirectoryOrigin origin = spec.origin();
+    if (origin == null || !origin.sharedWith().isEmpty()) {
+      return Optional.empty();
+    }
+    List<Exclusion> lost =
+        origin.excluded().stream().filter(each -> !spec.not().contains(each.node())).toList();
+    if (lost.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "only "
+            + origin.node()
+            + " can run this job: "
+            + notShared(origin.path(), lost)
+            + "; to use other nodes, send the files with --in and --out, submit from a shared"
+            + " directory, or pass --files local");
+  }
+
+  /**
+   * Returns the warning for a job that the user has sent to named nodes, if any of them does not
+   * share the directory.
+   */
+  public static Optional<String> namedNodesWarning(
+      JobSpec spec, String path, Map<NodeName, Verdict> verdicts) {
+    List<Exclusion> others =
+        spec.on().stream()
+            .filter(spec::mayRunOn)
+            .map(node -> new Exclusion(node, verdicts.getOrDefault(node, Verdict.UNKNOWN)))
+            .filter(each -> each.verdict() != Verdict.SAME)
+            .toList();
+    if (others.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        notShared(path, others)
+            + ", so the job uses the files that it finds there; --files local turns this warning"
+            + " off");
+  }
+
+  private static String notShared(String cwd, List<Exclusion> nodes) {
+    boolean isCertain =
+        nodes.stream()
+            .map(Exclusion::verdict)
+            .allMatch(verdict -> verdict == Verdict.DIFFERENT || verdict == Verdict.MISSING);
+    String names =
+        nodes.stream()
+            .limit(NAMED_NODES_MAX)
+            .map(each -> each.node().value())
+            .collect(Collectors.joining(", "));
+    int more = nodes.size() - NAMED_NODES_MAX;
+    return cwd
+        + (isCertain ? " is not shared with " : " is not known to be shared with ")
+        + names
+        + (more > 0 ? " and " + more + " more" : "");
+  }
+}

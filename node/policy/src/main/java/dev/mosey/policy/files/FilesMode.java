@@ -1,0 +1,22 @@
+package dev.mosey.policy.files;
+
+/** The values of {@code --files} and of the setting {@code mosd.gateway.files}. */
+public enum FilesMode {
+  /** The job runs only on nodes that see the submitter's working directory. */
+  SHARED,
+  /** The job runs in whatever directory a node has under that path. */
+  LOCAL;
+
+  /**
+   * Parses the value of the option or setting.
+   *
+   * @throws IllegalArgumentException for any other word
+   */
+  public static FilesMode parse(String word) {
+    return switch (word) {
+      case "shared" -> SHARED;
+      case "local" -> LOCAL;
+      default -> throw new IllegalArgumentException("use shared or local, not '" + word + "'");
+    };
+  }
+}

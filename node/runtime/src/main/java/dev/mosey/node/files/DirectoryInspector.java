@@ -1,0 +1,147 @@
+package dev.mosey.node.files;
+
+import dev.mosey.node.user.Users;
+import dev.mosey.protocol.job.DirectoryId;
+import dev.mosey.protocol.job.DirectoryMarker;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+
+/**
+ * Compares a directory of this node with the evidence that another node sends, and remembers the
+ * verdicts. All methods access the disk, with the rights of the job's user, and may block.
+ */
+public final class DirectoryInspector {
+  private static final Duration VERDICT_LIFETIME = Duration.ofMinutes(10);
+
+  private static final Pattern NETWORK_FILE_SYSTEMS =
+      Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|virtiofs|fuse\\..*");
+
+  /**
+   * What one node knows about a directory, for another node to compare with its own.
+   *
+   * @param user whose rights apply
+   * @param path the directory
+   * @param id its {@link DirectoryId} on the sender
+   * @param marker the name of a marker that exists in it during the comparison, or null
+   * @param stamp takes the place of the marker in a read-only directory; otherwise null
+   */
+  public record Evidence(String user, String path, String id, String marker, Stamp stamp) {}
+
+  /**
+   * Attributes that an NFS server and all of its clients report alike.
+   *
+   * @param inodeAndChangeTime the inode number and the exact time of the last change
+   * @param isOnNetwork whether the directory is on a network file system. Two local disks that were
+   *     cloned from one image have equal attributes too.
+   */
+  public record Stamp(String inodeAndChangeTime, boolean isOnNetwork) {
+    boolean matches(Stamp other) {
+      return inodeAndChangeTime.equals(other.inodeAndChangeTime)
+          && (isOnNetwork || other.isOnNetwork);
+    }
+  }
+
+  /**
+   * The outcome of a comparison.
+   *
+   * @param verdict {@code UNKNOWN} if the evidence was not sufficient
+   * @param id the directory's {@link DirectoryId} on the node that compared, or null
+   */
+  public record Finding(Verdict verdict, String id) {}
+
+  /** Both ids are part of the key, so a verdict does not outlive a mount on either side. */
+  private record Pair(String theirs, String ours) {}
+
+  private final Users users;
+  private final Function<Path, String> ids;
+  private final ExpiringCache<Pair, Verdict> verdicts;
+
+  /** Creates the inspector of a node. The clock is monotonic and counts milliseconds. */
+  public DirectoryInspector(Users users, LongSupplier clock) {
+    this(users, DirectoryId::of, clock);
+  }
+
+  DirectoryInspector(Users users, Function<Path, String> ids, LongSupplier clock) {
+    this.users = users;
+    this.ids = ids;
+    this.verdicts = new ExpiringCache<>(VERDICT_LIFETIME, clock);
+  }
+
+  /** Returns the directory's id on this node, or null if the user cannot reach it. */
+  public String idOf(String user, String path) throws IOException {
+    return users.as(user, () -> ids.apply(Path.of(path)));
+  }
+
+  /** Compares this node's directory with the evidence. */
+  public Finding compare(Evidence evidence) throws IOException {
+    String ours = idOf(evidence.user(), evidence.path());
+    if (ours == null) {
+      return new Finding(Verdict.MISSING, null);
+    }
+    if (ours.equals(evidence.id())) {
+      return new Finding(Verdict.SAME, ours);
+    }
+    Pair pair = new Pair(evidence.id(), ours);
+    if (evidence.marker() == null && evidence.stamp() == null) {
+      Verdict known = verdicts.get(pair);
+      return new Finding(known == null ? Verdict.UNKNOWN : known, ours);
+    }
+    Verdict verdict = users.as(evidence.user(), () -> examine(evidence));
+    verdicts.put(pair, verdict);
+    return new Finding(verdict, ours);
+  }
+
+  /** Remembers a finding about this node under another id of the other node's directory. */
+  void remember(String theirs, Finding finding) {
+    if (finding.id() != null && finding.verdict() != Verdict.UNKNOWN) {
+      verdicts.put(new Pair(theirs, finding.id()), finding.verdict());
+    }
+  }
+
+  /** Creates a marker if possible. The caller must pass the result to {@link #withdraw}. */
+  Evidence prove(String user, String path, String id) throws IOException {
+    return users.as(
+        user,
+        () -> {
+          String marker = DirectoryMarker.create(Path.of(path));
+          return new Evidence(user, path, id, marker, marker == null ? stamp(Path.of(path)) : null);
+        });
+  }
+
+  void withdraw(Evidence evidence) throws IOException {
+    if (evidence.marker() != null) {
+      users.run(
+          evidence.user(),
+          () -> DirectoryMarker.delete(Path.of(evidence.path()), evidence.marker()));
+    }
+  }
+
+  private static Verdict examine(Evidence evidence) throws IOException {
+    Path directory = Path.of(evidence.path());
+    if (evidence.marker() != null) {
+      return DirectoryMarker.exists(directory, evidence.marker())
+          ? Verdict.SAME
+          : Verdict.DIFFERENT;
+    }
+    return evidence.stamp().matches(stamp(directory)) ? Verdict.SAME : Verdict.READ_ONLY;
+  }
+
+  private static Stamp stamp(Path directory) throws IOException {
+    // Opening the directory makes an NFS client refresh its cached attributes.
+    Map<String, Object> found;
+    try (DirectoryStream<Path> _ = Files.newDirectoryStream(directory)) {
+      found = Files.readAttributes(directory, "unix:ino,ctime");
+    }
+    return new Stamp(
+        found.get("ino") + " " + found.get("ctime"),
+        NETWORK_FILE_SYSTEMS.matcher(Files.getFileStore(directory).type()).matches());
+  }
+}

@@ -1,0 +1,161 @@
+package dev.mosey.node.files;
+
+import dev.mosey.node.files.DirectoryInspector.Evidence;
+import dev.mosey.node.files.DirectoryInspector.Finding;
+import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.JobSpec;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out which nodes share a directory. The gateway surveys the cluster when a job is submitted,
+ * and a host calls {@link #obstacle} before it starts or accepts a task.
+ */
+public final class DirectoryVerifier {
+  private static final Logger LOG = LoggerFactory.getLogger(DirectoryVerifier.class);
+
+  /** A burst of submits shares one survey, and a new mount is still noticed soon. */
+  private static final Duration SURVEY_LIFETIME = Duration.ofSeconds(10);
+
+  /** A slower node does not delay the submit further. It is checked when a task arrives there. */
+  private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Bounds the wait for a file system that hangs. */
+  private static final Duration HOST_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Finding UNDETERMINED = new Finding(Verdict.UNKNOWN, null);
+
+  private record Survey(String user, String path, String id, List<NodeName> nodes) {}
+
+  private final NodeName self;
+  private final DirectoryInspector inspector;
+  private final DirectoryPeers peers;
+  private final Executor blocking;
+  private final ExpiringCache<Survey, CompletableFuture<Map<NodeName, Finding>>> surveys;
+
+  /** Creates the verifier of a node. The clock is monotonic and counts milliseconds. */
+  public DirectoryVerifier(
+      NodeName self,
+      DirectoryInspector inspector,
+      DirectoryPeers peers,
+      Executor blocking,
+      LongSupplier clock) {
+    this.self = self;
+    this.inspector = inspector;
+    this.peers = peers;
+    this.blocking = blocking;
+    this.surveys = new ExpiringCache<>(SURVEY_LIFETIME, clock);
+  }
+
+  /** Returns the directory's id on this node, or null if the user cannot reach it; blocks. */
+  public String idOf(String user, String path) {
+    try {
+      return inspector.idOf(user, path);
+    } catch (IOException unreachable) {
+      return null;
+    }
+  }
+
+  /** Compares this node's directory with the evidence; blocks. */
+  public Finding compare(Evidence evidence) {
+    try {
+      return inspector.compare(evidence);
+    } catch (IOException e) {
+      return UNDETERMINED;
+    }
+  }
+
+  /**
+   * Checks which of the nodes see this node's directory with the given id. The result is cached.
+   */
+  public CompletableFuture<Map<NodeName, Finding>> survey(
+      String user, String path, String id, List<NodeName> nodes) {
+    return surveys.getOrAdd(
+        new Survey(user, path, id, nodes),
+        () -> CompletableFuture.supplyAsync(() -> check(user, path, id, nodes), blocking));
+  }
+
+  /** The same check without the cache; blocks. A marker is created only if a node needs one. */
+  public Map<NodeName, Finding> check(String user, String path, String id, List<NodeName> nodes) {
+    Map<NodeName, Finding> findings = ask(nodes, new Evidence(user, path, id, null, null));
+    List<NodeName> undecided =
+        nodes.stream()
+            .filter(node -> findings.get(node).verdict() == Verdict.UNKNOWN)
+            .filter(node -> findings.get(node).id() != null)
+            .toList();
+    if (undecided.isEmpty()) {
+      return findings;
+    }
+    try {
+      Evidence evidence = inspector.prove(user, path, id);
+      try {
+        findings.putAll(ask(undecided, evidence));
+      } finally {
+        inspector.withdraw(evidence);
+      }
+    } catch (IOException e) {
+      LOG.warn("event=directory-check-failed path=\"{}\" reason=\"{}\"", path, e.getMessage());
+    }
+    return findings;
+  }
+
+  /** Sends the evidence to all of the nodes at once and collects their findings; blocks. */
+  public Map<NodeName, Finding> ask(Collection<NodeName> nodes, Evidence evidence) {
+    Map<NodeName, CompletableFuture<Finding>> calls = new HashMap<>();
+    for (NodeName node : nodes) {
+      CompletableFuture<Finding> call =
+          node.equals(self)
+              ? CompletableFuture.supplyAsync(() -> compare(evidence), blocking)
+              : peers.compare(node, evidence);
+      calls.put(
+          node,
+          call.exceptionally(failure -> UNDETERMINED)
+              .completeOnTimeout(UNDETERMINED, PEER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+    }
+    Map<NodeName, Finding> findings = new HashMap<>();
+    calls.forEach((node, call) -> findings.put(node, call.join()));
+    return findings;
+  }
+
+  /** Returns why this node may not run the job in its working directory. Never fails. */
+  public CompletableFuture<Optional<String>> obstacle(JobSpec spec) {
+    DirectoryOrigin origin = spec.origin();
+    if (origin == null || origin.node().equals(self)) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return CompletableFuture.supplyAsync(() -> verdict(spec, origin), blocking)
+        .completeOnTimeout(Verdict.UNKNOWN, HOST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionally(failure -> Verdict.UNKNOWN)
+        .thenApply(verdict -> Optional.ofNullable(DirectoryRules.obstacle(verdict, origin)));
+  }
+
+  private Verdict verdict(JobSpec spec, DirectoryOrigin origin) {
+    Finding known = compare(new Evidence(spec.user(), origin.path(), origin.id(), null, null));
+    if (known.verdict() != Verdict.UNKNOWN) {
+      return known.verdict();
+    }
+    Finding checked =
+        peers
+            .requestCheck(origin.node(), spec.user(), origin.path())
+            .exceptionally(failure -> UNDETERMINED)
+            .join();
+    inspector.remember(origin.id(), checked);
+    // While the origin is unreachable, the proof from the time of the submit still counts.
+    boolean wasProven = known.id() != null && origin.sharedWith().contains(self);
+    return checked.verdict() == Verdict.UNKNOWN && wasProven ? Verdict.SAME : checked.verdict();
+  }
+}

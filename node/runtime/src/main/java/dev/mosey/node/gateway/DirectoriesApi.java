@@ -1,0 +1,105 @@
+package dev.mosey.node.gateway;
+
+import dev.mosey.node.files.DirectoryInspector;
+import dev.mosey.node.files.DirectoryInspector.Evidence;
+import dev.mosey.node.files.DirectoryInspector.Finding;
+import dev.mosey.node.files.DirectoryPeers;
+import dev.mosey.node.files.DirectoryVerifier;
+import dev.mosey.node.user.Users;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.json.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Carries the calls of {@link DirectoryVerifier} between nodes. */
+final class DirectoriesApi implements DirectoryPeers {
+  private static final String COMPARE = "local/directories/compare";
+  private static final String CHECK = "local/directories/check";
+
+  /** Covers the two rounds of calls that the origin makes before it answers. */
+  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(5);
+
+  private record CheckRequest(NodeName node, String user, String path) {}
+
+  private final ClusterQueries cluster;
+  private final DirectoryVerifier verifier;
+  private final boolean isDeputy;
+  private final Executor blocking;
+
+  /**
+   * Creates the routes and the verifier behind them.
+   *
+   * @param isDeputy whether this node stands in for a lost home. A deputy has that home's name but
+   *     another machine's disks, so it takes no part in checks.
+   */
+  DirectoriesApi(ClusterQueries cluster, Users users, boolean isDeputy, Executor blocking) {
+    LongSupplier clock = () -> System.nanoTime() / 1_000_000;
+    this.cluster = cluster;
+    this.isDeputy = isDeputy;
+    this.blocking = blocking;
+    this.verifier =
+        new DirectoryVerifier(
+            cluster.self(), new DirectoryInspector(users, clock), this, blocking, clock);
+  }
+
+  DirectoryVerifier verifier() {
+    return verifier;
+  }
+
+  void register(Api api) {
+    api.on(
+            "POST",
+            COMPARE,
+            (request, none) ->
+                answer(() -> verifier.compare(Json.parse(request.body(), Evidence.class))))
+        .on(
+            "POST",
+            CHECK,
+            (request, none) -> answer(() -> check(Json.parse(request.body(), CheckRequest.class))));
+  }
+
+  private CompletableFuture<ApiResponse> answer(Supplier<Finding> finding) {
+    return CompletableFuture.supplyAsync(
+        () -> ApiResponse.ok(isDeputy ? new Finding(Verdict.UNKNOWN, null) : finding.get()),
+        blocking);
+  }
+
+  private Finding check(CheckRequest request) {
+    String id = verifier.idOf(request.user(), request.path());
+    if (id == null) {
+      return new Finding(Verdict.MISSING, null);
+    }
+    return verifier
+        .check(request.user(), request.path(), id, List.of(request.node()))
+        .get(request.node());
+  }
+
+  @Override
+  public CompletableFuture<Finding> compare(NodeName node, Evidence evidence) {
+    return call(node, COMPARE, evidence, Duration.ZERO);
+  }
+
+  @Override
+  public CompletableFuture<Finding> requestCheck(NodeName origin, String user, String path) {
+    return call(origin, CHECK, new CheckRequest(cluster.self(), user, path), CHECK_TIMEOUT);
+  }
+
+  private CompletableFuture<Finding> call(
+      NodeName node, String route, Object body, Duration timeout) {
+    ApiRequest request = ApiRequest.parse("POST", "/" + route, "", null, Json.bytes(body));
+    return CompletableFuture.completedFuture(node)
+        .thenCompose(to -> cluster.pass(to, request, timeout))
+        .thenApply(
+            answer ->
+                switch (answer.status()) {
+                  case 200 -> Json.parse(answer.body(), Finding.class);
+                  case 404 -> new Finding(Verdict.OLD_VERSION, null);
+                  default -> new Finding(Verdict.UNKNOWN, null);
+                });
+  }
+}

@@ -1,0 +1,39 @@
+package dev.mosey.protocol.job;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Identifies a directory within one boot of one machine, by boot id, device and inode. Equal ids
+ * prove that two processes see the same directory. Different ids prove nothing, because every
+ * client of a network file system has its own id for a shared directory.
+ */
+public final class DirectoryId {
+  private static final String BOOT = bootId();
+
+  private DirectoryId() {}
+
+  /** Returns the id, or null if the path is not a directory that the caller can reach. */
+  public static String of(Path directory) {
+    try {
+      Map<String, Object> found = Files.readAttributes(directory, "unix:dev,ino,isDirectory");
+      return Boolean.TRUE.equals(found.get("isDirectory"))
+          ? BOOT + ":" + found.get("dev") + ":" + found.get("ino")
+          : null;
+    } catch (IOException unreachable) {
+      return null;
+    }
+  }
+
+  private static String bootId() {
+    try {
+      return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    } catch (IOException unknown) {
+      // A value that no other process has makes every comparison fall back to a marker file.
+      return UUID.randomUUID().toString();
+    }
+  }
+}

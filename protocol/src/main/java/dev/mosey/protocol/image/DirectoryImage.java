@@ -9,6 +9,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +40,8 @@ import java.util.zip.CheckedInputStream;
  * A directory as one stream of bytes, format {@value #FORMAT}: a checkpoint, or the files that are
  * given along with a program or that it leaves behind. A line names the format; then come every
  * directory, file and link, parents first and by name, so that equal directories give equal images;
- * an end mark and a CRC-32C of all before it. Owners and times are left out.
+ * an end mark and a CRC-32C of all before it. Owners are left out, and times too unless {@link
+ * #packWithTimes} appends them.
  *
  * <pre>
  *   entry  'D' path mode | 'F' path mode size(8) bytes | 'L' path mode target | 'E' crc(4)
@@ -100,11 +102,29 @@ public final class DirectoryImage {
    * @throws IOException as above, and when two of them would be one file
    */
   public static InputStream pack(Map<String, Path> named, Bounds bounds) throws IOException {
+    return new Packing(collect(named, bounds));
+  }
+
+  /**
+   * Like {@link #pack(Map, Bounds)}, but also keeps modification times and hard links, on which
+   * programs such as {@code make} depend.
+   */
+  public static InputStream packWithTimes(Map<String, Path> named, Bounds bounds)
+      throws IOException {
+    Collection<Entry> entries = collect(named, bounds);
+    List<Path> files =
+        entries.stream().filter(entry -> entry.type() != 'L').map(Entry::path).toList();
+    byte[] trailer = FileTimes.trailer(files);
+    return new SequenceInputStream(new Packing(entries), new ByteArrayInputStream(trailer));
+  }
+
+  private static Collection<Entry> collect(Map<String, Path> named, Bounds bounds)
+      throws IOException {
     Collecting collected = new Collecting(bounds);
     for (Map.Entry<String, Path> each : named.entrySet()) {
       collected.add(each.getKey(), each.getValue());
     }
-    return new Packing(collected.entries.values());
+    return collected.entries.values();
   }
 
   /**
@@ -263,11 +283,13 @@ public final class DirectoryImage {
   public static void unpack(InputStream image, Path directory, Bounds bounds) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(image, new CRC32C());
     DataInputStream in = new DataInputStream(checked);
-    Deque<Entry> modes = read(in, directory, bounds, Leaving.NOTHING);
+    List<Path> made = new ArrayList<>();
+    Deque<Entry> modes = read(in, directory, bounds, Leaving.NOTHING, made);
     int expected = (int) checked.getChecksum().getValue();
     if (in.readInt() != expected) {
       throw damaged("its checksum is wrong");
     }
+    FileTimes.apply(image, made);
     // Last, and children first: a directory without the right to write could not be filled.
     for (Entry each : modes) {
       setMode(each.path(), each.mode());
@@ -310,7 +332,8 @@ public final class DirectoryImage {
               }
               left.add(new Left(name, image.position(), size));
               return true;
-            });
+            },
+            new ArrayList<>());
     for (Entry each : modes) {
       setMode(each.path(), each.mode());
     }
@@ -381,7 +404,7 @@ public final class DirectoryImage {
    * @throws IOException what {@link #unpack} would say
    */
   public static void check(InputStream image, Bounds bounds) throws IOException {
-    read(new DataInputStream(image), null, bounds, Leaving.NOTHING);
+    read(new DataInputStream(image), null, bounds, Leaving.NOTHING, new ArrayList<>());
   }
 
   /**
@@ -391,7 +414,12 @@ public final class DirectoryImage {
    */
   public static Set<String> files(InputStream image) throws IOException {
     Set<String> names = new HashSet<>();
-    read(new DataInputStream(image), null, Bounds.ANY, (name, size) -> names.add(name));
+    read(
+        new DataInputStream(image),
+        null,
+        Bounds.ANY,
+        (name, size) -> names.add(name),
+        new ArrayList<>());
     return names;
   }
 
@@ -399,10 +427,12 @@ public final class DirectoryImage {
    * Reads up to the end mark.
    *
    * @param directory what is read is made there; null: it is only looked at
-   * @return the directories with the modes that they are still to get
+   * @param made receives the directories and files that are created, in order
+   * @return the directories and files with the modes that they are still to get
    */
   private static Deque<Entry> read(
-      DataInputStream in, Path directory, Bounds bounds, Leaving leaving) throws IOException {
+      DataInputStream in, Path directory, Bounds bounds, Leaving leaving, List<Path> made)
+      throws IOException {
     byte[] header = in.readNBytes(HEADER.length);
     if (!Arrays.equals(header, HEADER)) {
       throw damaged("it does not begin like one");
@@ -426,6 +456,7 @@ public final class DirectoryImage {
           if (path != null) {
             Files.createDirectory(path);
             modes.push(new Entry('D', path, name, mode, 0, null));
+            made.add(path);
           }
           directories.add(name);
         }
@@ -439,7 +470,8 @@ public final class DirectoryImage {
             in.skipNBytes(size);
           } else {
             write(in, path, size);
-            setMode(path, mode);
+            modes.push(new Entry('F', path, name, mode, size, null));
+            made.add(path);
           }
         }
         case 'L' -> {

@@ -15,7 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -51,6 +53,26 @@ class DirectoryImageTest {
     Files.createSymbolicLink(from.resolve("a/link"), Path.of("../nothing"));
     Files.setPosixFilePermissions(
         from.resolve("a/b"), PosixFilePermissions.fromString("r-xr-x---"));
+  }
+
+  @Test
+  void timesAndHardLinksAreKeptInATrailerThatOlderReadersIgnore() throws IOException {
+    fill();
+    FileTime time = FileTime.from(Instant.parse("2020-01-02T03:04:05.123456789Z"));
+    Files.createLink(from.resolve("same"), from.resolve("a/run"));
+    Files.setLastModifiedTime(from.resolve("a/run"), time);
+    Files.setLastModifiedTime(from.resolve("a/b"), time);
+    byte[] image;
+    try (InputStream bytes = DirectoryImage.packWithTimes(Map.of("", from), BOUNDS)) {
+      image = bytes.readAllBytes();
+    }
+
+    DirectoryImage.unpack(new ByteArrayInputStream(image), to, BOUNDS);
+
+    assertThat(image).startsWith(pack());
+    assertThat(Files.getLastModifiedTime(to.resolve("a/run"))).isEqualTo(time);
+    assertThat(Files.getLastModifiedTime(to.resolve("a/b"))).isEqualTo(time);
+    assertThat(Files.isSameFile(to.resolve("same"), to.resolve("a/run"))).isTrue();
   }
 
   private byte[] pack() throws IOException {

@@ -68,12 +68,12 @@ final class Inputs {
   private JsonValue upload(Map<String, Path> named) throws IOException {
     MessageDigest digest = sha256();
     long bytes;
-    try (InputStream image = DirectoryImage.pack(named, DirectoryImage.Bounds.ANY)) {
+    try (InputStream image = DirectoryImage.packWithTimes(named, DirectoryImage.Bounds.ANY)) {
       bytes = image.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), digest));
     }
     String name = HexFormat.of().formatHex(digest.digest());
     if (!run.client().ask(Request.get("/blobs/" + name).head()).ok()) {
-      try (InputStream image = DirectoryImage.pack(named, DirectoryImage.Bounds.ANY)) {
+      try (InputStream image = DirectoryImage.packWithTimes(named, DirectoryImage.Bounds.ANY)) {
         JsonValue kept = run.client().upload("/blobs", image, bytes).json();
         if (!name.equals(kept.text("sha256"))) {
           throw new IOException("they were changed meanwhile");

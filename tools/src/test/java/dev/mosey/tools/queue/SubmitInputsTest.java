@@ -77,7 +77,7 @@ class SubmitInputsTest {
     Path here = directory.resolve("here");
     byte[] image;
     try (InputStream packed =
-        DirectoryImage.pack(
+        DirectoryImage.packWithTimes(
             Map.of(
                 "data/deep", here.resolve("data/deep"),
                 "link", directory.resolve("there"),

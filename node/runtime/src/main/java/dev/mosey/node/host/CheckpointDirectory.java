@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -105,7 +106,9 @@ final class CheckpointDirectory {
     DirectoryImage.Bounds bounds = place.settings().checkpointBounds();
     Path packed = takenAway ? committed : path;
     try (InputStream image =
-        place.files().packed(user, () -> DirectoryImage.pack(packed, bounds))) {
+        place
+            .files()
+            .packed(user, () -> DirectoryImage.packWithTimes(Map.of("", packed), bounds))) {
       blob = place.blobs().put(image, named);
     }
     return new Packed(blob, DirectoryImage.FORMAT, -1, -1);

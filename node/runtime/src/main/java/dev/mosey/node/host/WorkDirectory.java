@@ -86,7 +86,7 @@ final class WorkDirectory {
     List<String> missed = new ArrayList<>(staging.out());
     DirectoryImage.Bounds bounds = place.settings().checkpointBounds();
     try (InputStream image =
-        place.files().packed(user, () -> DirectoryImage.pack(named(missed), bounds))) {
+        place.files().packed(user, () -> DirectoryImage.packWithTimes(named(missed), bounds))) {
       Packed packed = new Packed(place.blobs().put(image), DirectoryImage.FORMAT, -1, -1);
       return new Left(exit.why() == null ? exit.without(missed) : exit, packed);
     } catch (IOException | RuntimeException e) {

@@ -1,0 +1,94 @@
+package dev.mosey.protocol.image;
+
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * An optional trailer of a {@link DirectoryImage} with the modification times and hard links of its
+ * files and directories. Older readers stop before it.
+ *
+ * <pre>
+ *   header, then for each file and directory in the image's order:
+ *   mtime in nanoseconds(8)  index of the entry that it is a hard link to, or -1(4)
+ * </pre>
+ */
+final class FileTimes {
+  private static final byte[] HEADER = "mosey-times/1\n".getBytes(StandardCharsets.US_ASCII);
+  private static final int NO_LINK = -1;
+  private static final long UNKNOWN = Long.MIN_VALUE;
+
+  private FileTimes() {}
+
+  /** Returns the trailer for these files. A null stands for a directory without an original. */
+  static byte[] trailer(List<Path> files) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(bytes);
+    out.write(HEADER);
+    Map<Object, Integer> seen = new HashMap<>();
+    for (int index = 0; index < files.size(); index++) {
+      Path file = files.get(index);
+      BasicFileAttributes found =
+          file == null ? null : Files.readAttributes(file, BasicFileAttributes.class);
+      Integer first =
+          found != null && found.isRegularFile() ? seen.putIfAbsent(found.fileKey(), index) : null;
+      out.writeLong(found == null ? UNKNOWN : found.lastModifiedTime().to(TimeUnit.NANOSECONDS));
+      out.writeInt(first == null ? NO_LINK : first);
+    }
+    return bytes.toByteArray();
+  }
+
+  /** Applies the trailer, if the stream has one, to the files that were unpacked before it. */
+  static void apply(InputStream image, List<Path> files) throws IOException {
+    if (!Arrays.equals(image.readNBytes(HEADER.length), HEADER)) {
+      return;
+    }
+    DataInputStream in = new DataInputStream(image);
+    long[] times = new long[files.size()];
+    for (int index = 0; index < files.size(); index++) {
+      times[index] = in.readLong();
+      int first = in.readInt();
+      if (first != NO_LINK) {
+        link(files, first, index);
+      }
+    }
+    // Linking changes a directory's time, so the times come last.
+    for (int index = 0; index < files.size(); index++) {
+      if (times[index] != UNKNOWN) {
+        Files.setLastModifiedTime(
+            files.get(index), FileTime.from(times[index], TimeUnit.NANOSECONDS));
+      }
+    }
+  }
+
+  private static void link(List<Path> files, int first, int index) throws IOException {
+    Path copy = files.get(index);
+    boolean isValid =
+        first >= 0
+            && first < index
+            && Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)
+            && Files.isRegularFile(files.get(first), LinkOption.NOFOLLOW_LINKS);
+    if (!isValid) {
+      throw new IOException("the image of the directory is damaged: a hard link has no file");
+    }
+    Files.delete(copy);
+    try {
+      Files.createLink(copy, files.get(first));
+    } catch (IOException | UnsupportedOperationException noHardLinks) {
+      Files.copy(files.get(first), copy);
+    }
+  }
+}

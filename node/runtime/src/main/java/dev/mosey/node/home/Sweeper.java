@@ -29,8 +29,11 @@ import org.slf4j.LoggerFactory;
 final class Sweeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Sweeper.class);
 
-  /** How much sooner a blob goes that nobody names, when they take more than half of their room. */
-  private static final int HURRY = 4;
+  /** Divides the retention of unreferenced blobs when the store is more than half full. */
+  private static final int HALF_FULL_DIVISOR = 4;
+
+  /** Applies above three quarters, where frequent large checkpoints would soon fill the store. */
+  private static final int NEARLY_FULL_DIVISOR = 60;
 
   private static final int SWEEPS_PER_LIFE = 2;
 
@@ -51,7 +54,11 @@ final class Sweeper implements AutoCloseable {
 
   private long spareMillis() {
     long spared = parts.settings().sweepAfter().toMillis();
-    return parts.blobs().isCrowded() ? spared / HURRY : spared;
+    double used = parts.blobs().usedFraction();
+    if (used > 0.75) {
+      return spared / NEARLY_FULL_DIVISOR;
+    }
+    return used > 0.5 ? spared / HALF_FULL_DIVISOR : spared;
   }
 
   /** Whether it is time, though there was no snapshot: who mostly hosts writes few records. */

@@ -152,9 +152,9 @@ public interface BlobStore extends AutoCloseable {
   /** Bytes of all blobs. */
   long bytes();
 
-  /** Whether more than half of what they may take is taken: what nobody names should go soon. */
-  default boolean isCrowded() {
-    return false;
+  /** The size of all blobs as a fraction of the configured limit. */
+  default double usedFraction() {
+    return 0;
   }
 
   /** Whether the disk has room for more. Looks at it, and so may take as long as a disk does. */

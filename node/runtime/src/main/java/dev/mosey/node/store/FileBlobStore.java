@@ -408,8 +408,8 @@ public final class FileBlobStore implements BlobStore {
   }
 
   @Override
-  public boolean isCrowded() {
-    return bytes.get() > bytesMax / 2;
+  public double usedFraction() {
+    return (double) bytes.get() / bytesMax;
   }
 
   /** An action during which nothing is deleted. */

@@ -354,8 +354,8 @@ final class SharedBlobs implements BlobStore {
   }
 
   @Override
-  public boolean isCrowded() {
-    return bytes.get() > bytesMax / 2 || cache.isCrowded();
+  public double usedFraction() {
+    return Math.max((double) bytes.get() / bytesMax, cache.usedFraction());
   }
 
   /** Nothing is held open. */
@@ -451,8 +451,8 @@ final class SharedBlobs implements BlobStore {
     }
 
     @Override
-    public boolean isCrowded() {
-      return cache.isCrowded();
+    public double usedFraction() {
+      return cache.usedFraction();
     }
 
     @Override

@@ -272,6 +272,17 @@ class HomeEffectsTest {
   }
 
   @Test
+  void deletesUnreferencedBlobsSoonerWhenTheStoreIsNearlyFull() {
+    HomeSettings settings = TestSettings.with(each -> each.sweepAfter(Duration.ofMinutes(3)));
+    try (TestHome home =
+        new TestHome(directory, settings, parts -> parts, "blobs.bytes-max = 1 MiB")) {
+      home.awaitOpen();
+      Blob superseded = home.store.blobs().put(new byte[900 << 10]);
+      ConditionWait.until(() -> !home.store.blobs().has(superseded.sha256()));
+    }
+  }
+
+  @Test
   void theOutputOfTheOldestMakesRoomForThatOfNewJobs() {
     String store = "output { bytes-max = 4 MiB, stream-max = 1 MiB, segment = 1 MiB }";
     try (TestHome home = new TestHome(directory, SWEEPS, parts -> parts, store)) {

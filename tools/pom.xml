@@ -37,6 +37,16 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>sanitized-front</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <executable>cc</executable>
+              <commandlineArgs>-std=c11 -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan -o "${project.build.directory}/native/sanitized-front" "${project.basedir}/src/main/c/front.c" "${mosey.root}/node/keeper/sanitizer-options.c"</commandlineArgs>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>

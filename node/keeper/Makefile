@@ -13,23 +13,27 @@ all: $(addprefix $(OUT)/,$(PROGRAMS))
 
 $(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
-	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) -o $@ $(SOURCES)
+	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(SOURCES)
 
 # Never static: it loads what the machine has for PAM.
 SESSION = session/mosd-session.c src/body.c src/identity.c src/frames.c
 $(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
-	$(CC) $(CFLAGS) $(WARNINGS) -o $@ $(SESSION) -ldl
+	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) -ldl
 
-$(OUT)/mosd-live: $(LIVE) live/live.h Makefile
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) Makefile
 	@mkdir -p $(OUT)
-	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) -o $@ $(LIVE)
+	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 
 # Without a C library: it is a part of every image.
 $(OUT)/mosd-guard: live/guard.c Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c
 
-.PHONY: all clean
+# The same programs for the tests, with AddressSanitizer and UndefinedBehaviorSanitizer. Any finding aborts the program.
+sanitized:
+	$(MAKE) STATIC= SANITIZE="-O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -static-libasan -static-libubsan sanitizer-options.c"
+
+.PHONY: all clean sanitized
 clean:
 	rm -f $(addprefix $(OUT)/,$(PROGRAMS))

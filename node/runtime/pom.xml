@@ -72,7 +72,26 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>sanitized-keeper</id>
+            <phase>generate-test-resources</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <executable>make</executable>
+              <commandlineArgs>-s -j2 -C "${mosey.root}/node/keeper" "OUT=${project.build.directory}/sanitized" sanitized</commandlineArgs>
+            </configuration>
+          </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <mosey.keeper.path>${project.build.directory}/sanitized/mosd-keeper</mosey.keeper.path>
+          </systemPropertyVariables>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

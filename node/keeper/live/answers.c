@@ -13,7 +13,7 @@
 enum { ANSWERS = 4 };
 
 void answer(const char *format, ...) {
-  char line[512];
+  char line[1024];
   va_list list;
   va_start(list, format);
   int size = vsnprintf(line, sizeof line - 1, format, list);

@@ -1,141 +1,220 @@
 /*
- * Files that a program was writing when it was packed. Whoever goes on from an older image finds them longer than they
- * were: what was added since is cut off, and written again. Where something was overwritten, that can't be done. What is
- * opened for appending others may write, too: it stays as it is, and CRIU, which wants it as long as it was, gets it open.
+ * Records the files that a job uses outside its private directories, and checks them before it resumes.
+ *
+ * The same path may be another file on another machine. And if the job ran on after its checkpoint, it may have changed
+ * the file. Data that was only added at the end is cut off and written again; any other change makes the checkpoint
+ * useless.
  */
 #define _GNU_SOURCE
 #include "live.h"
+#include "snapshot.h"
 
-#include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
-static FILE *noted;
+/* In rising order of what the job can do to the file. The numbers are stored in images. */
+enum use { LIBRARY, READ, LISTED, APPENDED, EXTENDED, READ_AND_EXTENDED, OVERWRITTEN, MAPPED_WRITABLE, USES };
 
-static long long stamp(const struct stat *file) { return file->st_mtim.tv_sec * 1000000000ll + file->st_mtim.tv_nsec; }
+/* A larger file is hashed at its start and end only. A write to a mapped file leaves no timestamp, so all of it is hashed. */
+static const int64_t HASHED_BYTES_MAX[USES] = {
+    [LIBRARY] = 16 << 10,  [READ] = 1 << 20,         [APPENDED] = 64 << 10,       [EXTENDED] = 16 << 20,
+    [READ_AND_EXTENDED] = 16 << 20, [OVERWRITTEN] = 16 << 20, [MAPPED_WRITABLE] = INT64_MAX,
+};
 
-enum { IN_PLACE, AT_ITS_END, APPENDED, APPENDED_AND_READ };
+enum { NO_HASH = 0 };
 
-/* "file SIZE HOW CHANGED-NS PATH" */
-static void note(int files, const char *name, pid_t pid) {
-  char path[PATH_MAX], info[32], text[256];
-  struct stat file;
-  ssize_t size = readlinkat(files, name, path, sizeof path - 1);
-  if (size <= 0 || path[0] != '/') return;
-  path[size] = 0;
-  if (fstatat(files, name, &file, 0) < 0 || !S_ISREG(file.st_mode) || strncmp(path, SHARED "/", sizeof SHARED) == 0 || strchr(path, '\n')) return;
-  if (file.st_nlink == 0) return; /* a deleted one travels in the image */
-  snprintf(info, sizeof info, "fdinfo/%.16s", name);
-  read_about(pid, info, text, sizeof text);
-  long long at = 0;
-  unsigned flags = 0;
-  if (sscanf(text, "pos: %lld flags: %o", &at, &flags) != 2 || (flags & O_ACCMODE) == O_RDONLY) return;
-  int how = flags & O_APPEND ? (flags & O_ACCMODE) == O_RDWR ? APPENDED_AND_READ : APPENDED : at >= file.st_size ? AT_ITS_END : IN_PLACE;
-  fprintf(noted, "file %lld %d %lld %s\n", (long long)file.st_size, how, stamp(&file), path);
-}
+struct record {
+  char *path;
+  enum use use;
+  int64_t size, modified_ns;
+  uint64_t inode, hash;
+  bool is_legacy;      /* from an image that has neither inode nor hash */
+  bool must_truncate;
+};
 
-static int note_all_of(pid_t pid) {
-  char path[64];
-  snprintf(path, sizeof path, "/proc/%d/fd", pid);
-  DIR *files = opendir(path);
-  for (struct dirent *one; files && (one = readdir(files));)
-    if (*one->d_name != '.') note(dirfd(files), one->d_name, pid);
-  if (files) closedir(files);
-  return 0;
-}
+static LIST(struct record) records;
 
-void note_files(FILE *notes) {
-  noted = notes;
-  each_process(note_all_of);
-}
-
-const char *put_file_back(const char *words, struct image *image) {
-  static char why[PATH_MAX + 64];
-  long long size, changed;
-  int how, path_at = 0;
-  struct stat file;
-  if (sscanf(words, "%lld %d %lld %n", &size, &how, &changed, &path_at) < 3 || !path_at) return "its image is damaged";
-  const char *path = words + path_at;
-  if (stat(path, &file) < 0 || (file.st_size == size && stamp(&file) == changed)) return NULL; /* CRIU says what is not there */
-  if (how >= APPENDED) {
-    int fd = open(path, (how == APPENDED ? O_WRONLY : O_RDWR) | O_APPEND);
-    char *name = fd < 0 || image->open_count == OPEN_FILES_MAX ? NULL : strdup(path + 1);
-    if (name) image->open_files[image->open_count++] = (struct open_file){fd, name};
-    return NULL;
+/* Detects accidental changes only. Four independent lanes keep it as fast as reading from the page cache. */
+static bool hash_range(int fd, int64_t from, int64_t to, uint64_t lanes[4]) {
+  static uint64_t words[8192];
+  while (from < to) {
+    size_t wanted = to - from < (int64_t)sizeof words ? (size_t)(to - from) : sizeof words;
+    if (pread(fd, words, wanted, from) != (ssize_t)wanted) return false;
+    size_t count = (wanted + sizeof *words - 1) / sizeof *words;
+    memset((char *)words + wanted, 0, count * sizeof *words - wanted);
+    for (size_t i = 0; i < count; i++) {
+      uint64_t mixed = (lanes[i % 4] ^ words[i]) * 0x9e3779b97f4a7c15u;
+      lanes[i % 4] = mixed ^ mixed >> 29;
+    }
+    from += (int64_t)wanted;
   }
-  if (how == AT_ITS_END && file.st_size >= size && truncate(path, size) == 0) return NULL;
-  snprintf(why, sizeof why, "%s was changed after its checkpoint", path);
+  return true;
+}
+
+static bool is_hashed_whole(const struct record *record) { return record->size <= HASHED_BYTES_MAX[record->use]; }
+
+/* Hashes the part of the file that existed at the checkpoint. */
+static uint64_t hash_file(const char *path, const struct record *record) {
+  uint64_t lanes[4] = {1, 2, 3, 4}, hash = 0;
+  int64_t half = HASHED_BYTES_MAX[record->use] / 2;
+  int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (fd < 0) return NO_HASH;
+  bool is_read = is_hashed_whole(record) ? hash_range(fd, 0, record->size, lanes)
+                                         : hash_range(fd, 0, half, lanes) && hash_range(fd, record->size - half, record->size, lanes);
+  close(fd);
+  for (int i = 0; i < 4; i++) hash = hash * 0x100000001b3u + lanes[i];
+  return !is_read ? NO_HASH : hash == NO_HASH ? 1 : hash;
+}
+
+/* NFS answers stat() from a cache for up to a minute, but revalidates a file when it is opened. */
+static bool fresh_stat(const char *path, struct stat *file) {
+  int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  bool is_found = fd >= 0 ? fstat(fd, file) == 0 : stat(path, file) == 0;
+  if (fd >= 0) close(fd);
+  return is_found;
+}
+
+/* ---- at a checkpoint ---- */
+
+static void add(const char *path, enum use use) {
+  if (*path != '/' || is_below(path, SHARED) || is_below(path, "/proc") || is_below(path, "/sys")) return;
+  /* The mappings of one file are adjacent, so searching backwards is quick. */
+  for (size_t i = records.count; i-- > 0;) {
+    if (strcmp(records.items[i].path, path) != 0) continue;
+    if (use > records.items[i].use) records.items[i].use = use;
+    return;
+  }
+  *APPEND(records) = (struct record){.path = duplicate(path), .use = use};
+}
+
+static enum use use_of(const struct descriptor *descriptor) {
+  int access = descriptor->flags & O_ACCMODE;
+  if (access == O_RDONLY) return READ;
+  if (descriptor->flags & O_APPEND) return APPENDED;
+  return descriptor->position < descriptor->file.st_size ? OVERWRITTEN : access == O_RDWR ? READ_AND_EXTENDED : EXTENDED;
+}
+
+static void forget_records(void) {
+  EACH(record, records) free(record->path);
+  CLEAR(records);
+}
+
+void files_write_notes(FILE *notes, const struct snapshot *snapshot) {
+  EACH(descriptor, snapshot->descriptors) {
+    if (descriptor->is_deleted) continue; /* CRIU puts a deleted file into the image. */
+    if (S_ISREG(descriptor->file.st_mode)) add(descriptor->path, use_of(descriptor));
+    if (S_ISDIR(descriptor->file.st_mode) && descriptor->position != 0) add(descriptor->path, LISTED);
+  }
+  EACH(mapping, snapshot->mappings) {
+    bool is_writable = mapping->is_shared && mapping->may_write;
+    if (!mapping->is_deleted) add(mapping->path, is_writable ? MAPPED_WRITABLE : mapping->is_shared ? READ : LIBRARY);
+  }
+  EACH(record, records) {
+    struct stat file;
+    if (!fresh_stat(record->path, &file) || !(S_ISREG(file.st_mode) || S_ISDIR(file.st_mode))) continue;
+    record->size = file.st_size;
+    fprintf(notes, "uses %d %" PRId64 " %" PRId64 " %lu %" PRIx64, record->use, record->size, nanos(file.st_mtim), file.st_ino,
+            record->use == LISTED ? NO_HASH : hash_file(record->path, record));
+    write_word(notes, record->path, strlen(record->path));
+    fputc('\n', notes);
+  }
+  forget_records();
+}
+
+/* ---- before a restore ---- */
+
+bool files_read_note(char *words) {
+  struct record record = {0};
+  unsigned use;
+  int path_at = 0;
+  if (sscanf(words, "%u %" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNx64 " %n", &use, &record.size, &record.modified_ns, &record.inode, &record.hash,
+             &path_at) < 5 || use >= USES)
+    return false;
+  decode_word(words + path_at);
+  record.use = use;
+  record.path = duplicate(words + path_at);
+  *APPEND(records) = record;
+  return true;
+}
+
+/* Versions 1 and 2 of the image list only the files that were open for writing. */
+bool files_read_legacy_note(const char *words) {
+  static const enum use uses[] = {OVERWRITTEN, EXTENDED, APPENDED, APPENDED};
+  struct record record = {.is_legacy = true};
+  unsigned how;
+  int path_at = 0;
+  if (sscanf(words, "%" SCNd64 " %u %" SCNd64 " %n", &record.size, &how, &record.modified_ns, &path_at) < 3 || how >= LENGTH(uses)) return false;
+  record.use = uses[how];
+  record.path = duplicate(words + path_at);
+  *APPEND(records) = record;
+  return true;
+}
+
+/* sshfs and some other file systems report whole seconds only. */
+static bool is_same_time(int64_t one, int64_t other) {
+  bool is_coarse = one % NANOS_PER_SECOND == 0 || other % NANOS_PER_SECOND == 0;
+  return is_coarse ? one / NANOS_PER_SECOND == other / NANOS_PER_SECOND : one == other;
+}
+
+static bool has_same_content(const struct record *record, const struct stat *file) {
+  if (file->st_size < record->size) return false;
+  if (record->is_legacy) return record->use != OVERWRITTEN;
+  return record->hash != NO_HASH && hash_file(record->path, record) == record->hash;
+}
+
+/* The file is the one of the checkpoint, but has been touched since. Returns whether the job can resume over it. */
+static bool tolerates_change(struct record *record, const struct stat *file) {
+  bool has_grown = file->st_size > record->size;
+  if (record->use == LISTED) return true;
+  /* Other programs may append to such a file as well, so it is never cut back. */
+  if (record->use == APPENDED || (record->use <= READ && has_same_content(record, file))) {
+    criu_accept_any_size(record->path);
+    return true;
+  }
+  if (!has_same_content(record, file)) return false;
+  record->must_truncate = has_grown;
+  if (record->use == EXTENDED) return true;
+  return is_hashed_whole(record) && (!has_grown || record->use == READ_AND_EXTENDED);
+}
+
+/* The path leads to another file. A read-only copy with the same content is as good as the original. */
+static bool is_equal_copy(const struct record *record, const struct stat *file) {
+  bool is_sample_enough = is_hashed_whole(record) || record->use == LIBRARY || is_of_system(record->path);
+  return record->use <= READ && file->st_size == record->size && is_sample_enough && has_same_content(record, file);
+}
+
+static const char *check(struct record *record, const char *directory, bool *is_stale) {
+  struct stat file;
+  if (libraries_is_redirected(record->path)) return NULL;
+  if (!fresh_stat(record->path, &file)) return format("the job uses %s, which cannot be opened here: %s", record->path, strerror(errno));
+  /* The working directory is known to be shared, even where a file system invents its own inode numbers. */
+  bool is_same_file = record->is_legacy || file.st_ino == record->inode || (directory && is_below(record->path, directory));
+  bool looks_unchanged = file.st_size == record->size && is_same_time(nanos(file.st_mtim), record->modified_ns);
+  if (looks_unchanged && record->use != MAPPED_WRITABLE && record->use != LISTED && (record->is_legacy || record->use <= READ)) return NULL;
+  if (!is_same_file && !looks_unchanged)
+    return is_equal_copy(record, &file) ? NULL : format("%s is not the file that the job was using", record->path);
+  if (record->use == LISTED && !is_same_file) return format("%s is not the directory that the job was reading", record->path);
+  bool is_unchanged = looks_unchanged && (record->hash == NO_HASH || has_same_content(record, &file));
+  if (is_unchanged || tolerates_change(record, &file)) return NULL;
+  *is_stale = is_same_file && record->use > READ;
+  return format("%s was changed after the checkpoint", record->path);
+}
+
+const char *files_restore(const char *directory, bool *is_stale) {
+  const char *why = NULL;
+  EACH(record, records) {
+    if (!why) why = check(record, directory, is_stale);
+  }
+  /* Nothing is cut back unless every file has passed. */
+  EACH(record, records) {
+    if (!why && record->must_truncate && truncate(record->path, record->size) < 0)
+      why = format("%s cannot be cut back to its size at the checkpoint: %s", record->path, strerror(errno));
+  }
+  forget_records();
   return why;
-}
-
-/* ---- programs ---- */
-
-static const char *programs;
-static struct stat carried[OPEN_FILES_MAX];
-static int carried_count;
-static bool all_carried;
-
-/* "program N PATH" */
-static int carry_program(pid_t pid) {
-  char link[64], path[PATH_MAX], copy[PATH_MAX + 16];
-  struct stat file;
-  snprintf(link, sizeof link, "/proc/%d/exe", pid);
-  ssize_t size = readlink(link, path, sizeof path - 1);
-  path[size > 0 ? size : 0] = 0;
-  if (!is_of_system(path) || stat(link, &file) < 0) return 0;
-  for (int i = 0; i < carried_count; i++)
-    if (carried[i].st_ino == file.st_ino && carried[i].st_dev == file.st_dev) return 0;
-  if (carried_count == OPEN_FILES_MAX) return 0;
-  snprintf(copy, sizeof copy, "%s/%d", programs, carried_count);
-  all_carried &= copy_file(link, copy) && chmod(copy, file.st_mode & 07777) == 0;
-  fprintf(noted, "program %d %s\n", carried_count, path);
-  carried[carried_count++] = file;
-  return 1;
-}
-
-bool carry_programs(const char *directory, FILE *notes) {
-  programs = directory;
-  noted = notes;
-  carried_count = 0;
-  all_carried = mkdir(directory, 0700) == 0;
-  each_process(carry_program);
-  return all_carried;
-}
-
-static bool is_same(const char *one, const char *other) {
-  static char parts[2][1 << 16];
-  int files[2] = {open(one, O_RDONLY | O_CLOEXEC), open(other, O_RDONLY | O_CLOEXEC)};
-  bool same = files[0] >= 0 && files[1] >= 0;
-  for (ssize_t got = 1; same && got > 0;) {
-    got = read(files[0], parts[0], sizeof *parts);
-    same = got >= 0 && read(files[1], parts[1], sizeof *parts) == got && memcmp(parts[0], parts[1], (size_t)got) == 0;
-  }
-  for (int i = 0; i < 2; i++)
-    if (files[i] >= 0) close(files[i]);
-  return same;
-}
-
-void note_program(const char *words, struct image *image) {
-  int number, path_at = 0;
-  if (sscanf(words, "%d %n", &number, &path_at) < 1 || !path_at || image->program_count == OPEN_FILES_MAX) return;
-  image->programs[image->program_count++] = (struct program){number, strdup(words + path_at)};
-}
-
-void bring_programs(const char *directory, struct image *image) {
-  char copy[PATH_MAX], brought[128];
-  struct stat file;
-  for (size_t i = 0; i < image->program_count; i++) {
-    const struct program *program = &image->programs[i];
-    snprintf(copy, sizeof copy, "%s/%d", directory, program->number);
-    if (!program->path || is_same(copy, program->path) || stat(copy, &file) < 0 || image->open_count == OPEN_FILES_MAX) continue;
-    mkdir(NAMED, 0700);
-    snprintf(brought, sizeof brought, NAMED "/program-%d-%d", image->last_pid, program->number);
-    int fd = copy_file(copy, brought) && chmod(brought, file.st_mode & 07777) == 0 ? open(brought, O_RDONLY) : -1;
-    if (fd >= 0) image->open_files[image->open_count++] = (struct open_file){fd, program->path + 1};
-  }
 }

@@ -5,11 +5,13 @@
  *   shm/     the files in memory
  *   job/     the directory that travels
  *   input    what it had not read yet of a pipe
- *   programs/ those of the system that run, for a node that has others
+ *   libraries/ the system's files that it uses, for a node that has other builds (libraries.c)
+ *   shm.manifest, job.manifest    what the copies in shm/ and job/ lack (tree.c)
  *   pages, older, changes, changed    what of its memory CRIU does not bring back (memory.c)
  */
 #define _GNU_SOURCE
 #include "live.h"
+#include "remote.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -31,7 +33,8 @@
 
 enum {
   RESTORE_PATIENCE_S = 120, /* a dump has none: one of six that were killed took its program along */
-  WORDS_MAX = 160,
+  WORDS_MAX = 32,
+  VERSION = 3,
   COPIED_AT_ONCE = 512,
 };
 
@@ -50,7 +53,7 @@ static void keep_capabilities(void) {
       prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0);
 }
 
-static _Noreturn void execute(const char *const *words, bool is_criu, const struct wish *wish) {
+static _Noreturn void execute(const char *const *words, const struct wish *wish) {
   char notes[PATH_MAX + 32];
   snprintf(notes, sizeof notes, "XDG_RUNTIME_DIR=%s", NOTES);
   /* CRIU 4.1 does not notice where a machine has no hardware breakpoints; told not to use them it works everywhere. */
@@ -60,17 +63,19 @@ static _Noreturn void execute(const char *const *words, bool is_criu, const stru
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, NULL);
   for (int fd = 0; fd < 3; fd++) dup2(nothing, fd);
-  if (is_criu && !wish->root) keep_capabilities();
-  execvpe(words[0], (char *const *)words, environment);
+  if (!wish->root) keep_capabilities();
+  /* execvp searches the PATH of this process, which is the job's until it is replaced here. */
+  environ = environment;
+  execvp(words[0], (char *const *)words);
   _exit(127);
 }
 
 static int exit_code(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); }
 
-static int run(const char *const *words, bool is_criu, const struct wish *wish) {
+static int run(const char *const *words, const struct wish *wish) {
   pid_t pid = fork();
   int status = 0;
-  if (pid == 0) execute(words, is_criu, wish);
+  if (pid == 0) execute(words, wish);
   while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
   return pid < 0 ? 126 : exit_code(status);
 }
@@ -80,7 +85,7 @@ static int run_restore(const char *const *words, const struct wish *wish) {
   if (pid == 0) {
     alarm(RESTORE_PATIENCE_S); /* stays over exec, and its signal is not blocked there */
     raise(SIGSTOP);
-    execute(words, true, wish);
+    execute(words, wish);
   }
   return pid < 0 ? 126 : exit_code(watch_restore(pid));
 }
@@ -102,7 +107,7 @@ static bool copy_into(const char *from, const char *to, const struct wish *wish)
     if (count > first && (!one || count == COPIED_AT_ONCE + 7)) {
       mkdir(to, 0700);
       words[count] = NULL;
-      copied &= run(words, false, wish) == 0;
+      copied &= run(words, wish) == 0;
       while (count > first) free((void *)words[--count]);
     }
   } while (one);
@@ -110,29 +115,27 @@ static bool copy_into(const char *from, const char *to, const struct wish *wish)
   return copied;
 }
 
-static const char *in(const char *directory, const char *name) {
-  static char paths[4][PATH_MAX];
-  static unsigned next;
-  char *path = paths[next++ % 4];
-  snprintf(path, PATH_MAX, "%s/%s", directory, name);
-  return path;
-}
+static const char *in(const char *directory, const char *name) { return format("%s/%s", directory, name); }
 
 void delete_all(const char *path, const struct wish *wish) {
   const char *words[] = {"rm", "-rf", "--", path, NULL};
-  if (access(path, F_OK) == 0) run(words, false, wish);
+  if (access(path, F_OK) == 0) run(words, wish);
 }
 
 bool copy_file(const char *from, const char *to) {
   struct stat file;
+  off_t offset = 0;
   int in_fd = open(from, O_RDONLY | O_CLOEXEC), out_fd = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
-  bool copied = in_fd >= 0 && out_fd >= 0 && fstat(in_fd, &file) == 0 && sendfile(out_fd, in_fd, NULL, (size_t)file.st_size) == file.st_size;
+  bool copied = in_fd >= 0 && out_fd >= 0 && fstat(in_fd, &file) == 0;
+  while (copied && offset < file.st_size) copied = sendfile(out_fd, in_fd, &offset, (size_t)(file.st_size - offset)) > 0;
   if (in_fd >= 0) close(in_fd);
   if (out_fd >= 0) close(out_fd);
   return copied;
 }
 
 /* ---- what CRIU said ---- */
+
+static const char EXTERNAL_SOCKET[] = "it uses an external socket";
 
 /* In a user's words, or what it said itself; its first error tells most. */
 static const char *reason(const char *log, const char *otherwise) {
@@ -141,17 +144,13 @@ static const char *reason(const char *log, const char *otherwise) {
   } known[] = {{"Connected TCP socket", "it has an open network connection"},
                {"opt: Operation not supported", "it uses the network, and this kernel wants CRIU 4.2 for that"},
                {"send_fds failed", "it uses io_uring"},
-               {"bad build-ID", "a program or library there is another one"},
-               {"has bad size", "a file is another one there, or has changed"},
-               {"has bad mode", "a file has other rights there"},
-               {"on restore", "a file that it uses is not there"},
-               {"Can't open cwd", "its directory is not there"},
+               {"External socket is used", EXTERNAL_SOCKET},
+               {"half of stream unix", EXTERNAL_SOCKET},
                {"No space left", "the disk is full"},
                {"ghost file", "it has deleted a large file that it still uses"},
                {"doesn't live in IPC ns", "it uses System V shared memory"},
-               {"packetized mode", "it uses a pipe in packet mode"},
-               {"cpu", "its processor is of another kind"}};
-  static char said[256];
+               {"packetized mode", "it uses a pipe in packet mode"}};
+  static char said[512];
   char *line = NULL;
   size_t size = 0;
   const char *found = NULL;
@@ -192,16 +191,20 @@ static pid_t last_pid(void) {
   return pid;
 }
 
-/* The version is for who knows nothing of images that build on an older one: to him they would lack most of the memory. */
-static bool write_notes(const char *directory, const struct image *image, bool builds) {
+static bool write_notes(const struct wish *wish, const char *directory, const struct image *image, const struct snapshot *snapshot,
+                        struct image_request request) {
   FILE *file = fopen(in(directory, "live"), "we");
   if (!file) return false;
-  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %lld\nboottime-ns %lld\n", builds ? 2 : 1, image->last_pid, (long long)image->monotonic_ns, (long long)image->boottime_ns);
+  fprintf(file, "version %d\nlast-pid %d\nmonotonic-ns %ld\nboottime-ns %ld\nstarted-ns %ld\n", VERSION, image->last_pid, image->monotonic_ns,
+          image->boottime_ns, image->started_ns);
   for (int i = 0; i < 3; i++)
     if (*image->streams[i]) fprintf(file, "stream-%d %s\n", i, image->streams[i]);
-  for (size_t i = 0; i < image->stopped.count; i++) fprintf(file, "stopped %d\n", image->stopped.pids[i]);
-  note_files(file);
-  bool written = (!carries || carry_programs(in(directory, "programs"), file)) && !ferror(file);
+  EACH(pid, image->stopped.pids) fprintf(file, "stopped %d\n", *pid);
+  waits_write_notes(file);
+  attributes_write_notes(file, snapshot);
+  files_write_notes(file, snapshot);
+  scratch_write_notes(file, snapshot, image->started_ns, wish->directory);
+  bool written = (!request.carries_libraries || libraries_write(file, directory, snapshot, request.older)) && !ferror(file);
   return fclose(file) == 0 && written;
 }
 
@@ -239,56 +242,99 @@ bool put_input_back(const char *images, int stream) {
   return put;
 }
 
-const char *image_write(const struct wish *wish, pid_t root, struct image *image, bool ends, int input, const char *older) {
-  const char *made = strdup(in(wish->images, ".image"));
-  const char *why = NULL;
+static const char *dump(const struct wish *wish, pid_t root, const char *directory, const struct snapshot *snapshot) {
   char number[16];
   snprintf(number, sizeof number, "%d", root);
-  delete_all(made, wish);
-  if (mkdir(made, 0700) < 0) return because("its image can't be written", errno);
-  int hidden = older ? memory_hide(made) : 0;
-  const char *words[WORDS_MAX] = {wish->criu, "dump", "-t", number, "-D", made, "-o", "dump.log", "-v2", "--leave-stopped",
+  const char *words[WORDS_MAX] = {wish->criu, "dump", "-t", number, "-D", directory, "-o", "dump.log", "-v2", "--leave-stopped",
                                   "--file-locks", "--link-remap", "--ghost-limit", "64M"};
   add_rights(wish, words + 14);
-  int status = run(words, true, wish);
-  if (status != 0) why = status == 127 ? "there is no such program as criu" : reason(in(made, "dump.log"), "its image can't be made");
+  int status = run(words, wish);
+  if (status == 127) return format("CRIU cannot be started: there is no such program as %s", wish->criu);
+  const char *why = status == 0 ? NULL : reason(in(directory, "dump.log"), "CRIU could not write the image");
+  unlink(in(directory, "dump.log"));
+  return why == EXTERNAL_SOCKET ? external_socket_obstacle(snapshot) : why;
+}
+
+/* Lists one of the job's private trees, and copies it into the image unless it is moved there later. */
+static const char *save_tree(const struct wish *wish, const char *root, const char *directory, const char *name, bool copies) {
+  char copy[PATH_MAX], manifest[PATH_MAX];
+  snprintf(copy, sizeof copy, "%s/%s", directory, name);
+  snprintf(manifest, sizeof manifest, "%s/%s.manifest", directory, name);
+  const char *why = tree_write_manifest(root, manifest);
+  if (why || !copies) return why;
+  if (!copy_into(root, copy, wish)) return format("the job's files in %s cannot be copied; is the disk full?", root);
+  tree_reduce(copy, manifest);
+  return NULL;
+}
+
+const char *image_write(const struct wish *wish, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
+                        int input) {
+  char made[PATH_MAX];
+  snprintf(made, sizeof made, "%s/.image", wish->images);
+  delete_all(made, wish);
+  if (mkdir(made, 0700) < 0) return because("the checkpoint cannot be written", errno);
+  int hidden = request.older ? memory_hide(made) : 0;
+  const char *why = dump(wish, root, made, snapshot);
   image->last_pid = last_pid();
-  if (older && (why || !memory_write(made, older, hidden))) {
-    free((void *)made);
-    return image_write(wish, root, image, ends, input, NULL); /* as a whole, then */
+  if (request.older && (why || !memory_write(made, request.older, hidden))) {
+    request.older = NULL;
+    return image_write(wish, root, image, snapshot, request, input);
   }
-  if (!why && (!copy_into(SHARED, in(made, "shm"), wish) || !copy_file(GUARD, in(made, "guard")))) why = "its memory files can't be copied";
-  if (!why && !write_notes(made, image, older)) why = because("its image can't be written", errno);
-  if (!why && !copy_input(input, in(made, "input"))) why = "its input can't be copied";
-  if (!why && wish->travels && !ends && !copy_into(TRAVELS, in(made, "job"), wish)) why = "its directory can't be copied";
-  unlink(in(made, "dump.log"));
-  if (!why && rename(made, in(wish->images, "commit")) < 0) why = because("its image can't be put in place", errno);
+  if (!why) why = save_tree(wish, SHARED, made, "shm", true);
+  if (!why && wish->travels) why = save_tree(wish, TRAVELS, made, "job", !request.ends);
+  if (!why && !(copy_file(GUARD, in(made, "guard")) && write_notes(wish, made, image, snapshot, request) && copy_input(input, in(made, "input"))))
+    why = because("the checkpoint cannot be written", errno);
+  if (!why) delete_all(in(wish->images, "commit"), wish);
+  if (!why && rename(made, in(wish->images, "commit")) < 0) why = because("the checkpoint cannot be put in place", errno);
   if (why) delete_all(made, wish);
-  free((void *)made);
   return why;
 }
 
-/* ---- going on from one ---- */
+const char *image_take_directory(const struct wish *wish) {
+  if (!wish->travels) return NULL;
+  if (rename(wish->travels, in(wish->images, "commit/job")) < 0) return because("the job's directory cannot be moved into the checkpoint", errno);
+  tree_reduce(in(wish->images, "commit/job"), in(wish->images, "commit/job.manifest"));
+  return NULL;
+}
+
+/* ---- resuming from one ---- */
 
 bool image_exists(const char *directory) { return access(in(directory, "live"), F_OK) == 0; }
 
+static bool read_note(const char *name, char *value, const char *directory, struct image *image) {
+  if (strcmp(name, "uses") == 0) return files_read_note(value);
+  if (strcmp(name, "file") == 0) return files_read_legacy_note(value);
+  if (strcmp(name, "library") == 0) return libraries_read_note(value);
+  if (strcmp(name, "program") == 0) return libraries_read_legacy_note(value, directory);
+  if (strcmp(name, "scratch") == 0) return scratch_read_note(value);
+  if (strcmp(name, "call") == 0) waits_read_note(value);
+  if (strcmp(name, "wipe-on-fork") == 0) attributes_read_wipe_on_fork(value);
+  if (strcmp(name, "scheduling") == 0) attributes_read_scheduling(value);
+  if (strcmp(name, "last-pid") == 0) image->last_pid = atoi(value);
+  if (strcmp(name, "monotonic-ns") == 0) image->monotonic_ns = atoll(value);
+  if (strcmp(name, "boottime-ns") == 0) image->boottime_ns = atoll(value);
+  if (strcmp(name, "started-ns") == 0) image->started_ns = atoll(value);
+  if (strcmp(name, "stopped") == 0) *APPEND(image->stopped.pids) = atoi(value);
+  if (starts_with(name, "stream-") && name[7] >= '0' && name[7] <= '2') snprintf(image->streams[name[7] - '0'], sizeof *image->streams, "%.60s", value);
+  return true;
+}
+
 const char *image_read(const char *directory, struct image *image) {
   FILE *file = fopen(in(directory, "live"), "re");
-  if (!file) return because("its image can't be read", errno);
-  char name[32], value[PATH_MAX + 80];
+  if (!file) return because("the checkpoint cannot be read", errno);
+  char *line = NULL;
+  size_t capacity = 0;
   int version = 0;
-  while (fscanf(file, "%31s %4175[^\n]", name, value) == 2) {
-    if (strcmp(name, "file") == 0 && !image->stale) image->stale = put_file_back(value, image);
-    if (strcmp(name, "program") == 0) note_program(value, image);
-    if (strcmp(name, "version") == 0) version = atoi(value);
-    if (strcmp(name, "last-pid") == 0) image->last_pid = atoi(value);
-    if (strcmp(name, "monotonic-ns") == 0) image->monotonic_ns = atoll(value);
-    if (strcmp(name, "boottime-ns") == 0) image->boottime_ns = atoll(value);
-    if (strcmp(name, "stopped") == 0) note_stopped(&image->stopped, atoi(value));
-    if (strncmp(name, "stream-", 7) == 0 && name[7] >= '0' && name[7] <= '2') snprintf(image->streams[name[7] - '0'], sizeof *image->streams, "%.60s", value);
+  bool is_sound = fscanf(file, "version %d ", &version) == 1 && version >= 1 && version <= VERSION;
+  while (is_sound && getline(&line, &capacity, file) > 0) {
+    char *value = line;
+    line[strcspn(line, "\n")] = 0;
+    const char *name = strsep(&value, " ");
+    is_sound = value && read_note(name, value, directory, image);
   }
   fclose(file);
-  return version == 1 || version == 2 ? NULL : "its image is of another version";
+  free(line);
+  return is_sound ? NULL : version > VERSION ? "the checkpoint is from a newer version of Mosey" : "the checkpoint is damaged";
 }
 
 static pid_t only_child(void) {
@@ -299,14 +345,28 @@ static pid_t only_child(void) {
   return pid;
 }
 
+static const char *restore_files(const struct wish *wish, struct image *image) {
+  const char *source = wish->source;
+  char shm[PATH_MAX];
+  snprintf(shm, sizeof shm, "%s/shm", source);
+  if (!copy_file(in(source, "guard"), GUARD) || !copy_into(shm, SHARED, wish)) return "the job's files in " SHARED " cannot be restored";
+  const char *why = tree_rebuild(SHARED, in(source, "shm.manifest"));
+  if (!why && wish->travels) why = tree_rebuild(TRAVELS, in(source, "job.manifest"));
+  if (!why && !memory_prepare(source)) why = "the checkpoint is damaged";
+  if (!why) why = libraries_restore(source);
+  if (!why) why = scratch_check();
+  if (!why) why = files_restore(wish->shares_directory ? wish->directory : NULL, &image->is_stale);
+  if (!why && !criu_apply_edits(source)) why = "the checkpoint is damaged";
+  libraries_forget();
+  return why;
+}
+
 const char *image_restore(const struct wish *wish, struct image *image, const int streams[3], pid_t *root) {
-  const char *images = wish->images;
-  if (!copy_file(in(images, "guard"), GUARD) || !copy_into(in(images, "shm"), SHARED, wish)) return "its memory files can't be put back";
-  bring_programs(in(images, "programs"), image);
-  if (!memory_prepare(images)) return "its image is damaged";
-  const char *words[WORDS_MAX] = {wish->criu, "restore", "-D", images, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
+  const char *why = restore_files(wish, image);
+  if (why) return why;
+  const char *words[WORDS_MAX] = {wish->criu, "restore", "-D", wish->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;
-  char inherited[3][96], *opened[OPEN_FILES_MAX];
+  char inherited[3][96];
   count += add_rights(wish, words + count);
   for (int i = 0; i < 3; i++) {
     if (!*image->streams[i]) continue;
@@ -314,25 +374,14 @@ const char *image_restore(const struct wish *wish, struct image *image, const in
     words[count++] = "--inherit-fd";
     words[count++] = inherited[i];
   }
-  for (size_t i = 0; i < image->open_count; i++) {
-    if (asprintf(&opened[i], "fd[%d]:%s", image->open_files[i].fd, image->open_files[i].name) < 0) continue;
-    words[count++] = "--inherit-fd";
-    words[count++] = opened[i];
-  }
-  if (run_restore(words, wish) != 0) return reason(in(images, "restore.log"), "CRIU could not bring it back");
+  if (run_restore(words, wish) != 0) return reason(in(wish->source, "restore.log"), "CRIU could not bring it back");
   *root = only_child();
-  if (!memory_fill()) return "its memory can't be put back";
-  each_process(mend_timers);
-  return *root > 0 ? NULL : "CRIU could not bring it back";
+  if (!memory_fill()) return "the job's memory cannot be restored";
+  return *root > 0 ? attributes_restore() : "CRIU could not bring it back";
 }
 
+/* The directory itself stays, for the next image. */
 void image_delete(const struct wish *wish) {
-  DIR *directory = opendir(wish->images);
-  const char *words[COPIED_AT_ONCE + 8] = {"rm", "-rf", "--"};
-  size_t count = 3;
-  for (struct dirent *one; directory && (one = readdir(directory)) && count < COPIED_AT_ONCE;)
-    if (strcmp(one->d_name, ".") != 0 && strcmp(one->d_name, "..") != 0) words[count++] = strdup(in(wish->images, one->d_name));
-  if (directory) closedir(directory);
-  if (count > 3) run(words, false, wish);
-  while (count > 3) free((void *)words[--count]);
+  delete_all(wish->images, wish);
+  mkdir(wish->images, 0700);
 }

@@ -12,6 +12,7 @@
  */
 #define _GNU_SOURCE
 #include "live.h"
+#include "snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +42,10 @@ enum {
   ORDERS = 3,
   ORDER_BYTES = PATH_MAX + 32,
   FIRST_FREE_FD = 10,
-  FIRST_PID = 1000,        /* those below are for CRIU, which must not meet one of the image */
+  FIRST_PID_MIN = 1000,
+  PIDS_PER_TASK = 211, /* a prime, like the two below, so that consecutive tasks never get the same first PID */
+  FIRST_PIDS_FEW = 15013,
+  FIRST_PIDS_MANY = 2000003,
   INPUT_PATIENCE_MS = 5000,
   OUTPUT_PATIENCE_MS = 500, /* its home may take nothing now, and meanwhile it stands still */
 };
@@ -52,7 +56,7 @@ static int orders = ORDERS; /* -1: none will come */
 static int streams[3];
 static char stream_names[3][64];
 static pid_t root; /* of what is dumped: the guard */
-static int64_t monotonic_offset, boottime_offset;
+static int64_t monotonic_offset, boottime_offset, started_ns;
 
 static int64_t now_ns(clockid_t clock) {
   struct timespec now;
@@ -119,7 +123,8 @@ static int open_notes(void) {
 
 /* Returns what failed, or NULL. */
 static const char *furnish(void) {
-  if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) return "mounts of its own";
+  /* As a slave, the job sees what the machine mounts later. Automounts depend on that. */
+  if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return because("mounting in a user namespace is not allowed", errno);
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0) return "a /proc of its own";
   /* The machine's terminals have a group that is not known here. Without any a program can run all the same. */
   if (mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0) bind_file("/dev/pts/ptmx", "/dev/ptmx");
@@ -139,14 +144,14 @@ static const char *furnish(void) {
   return NULL;
 }
 
-/* Its clocks go on as they were, and its pids are free; only possible before there is a child. */
+/* Lets the job's clocks continue from the image. This is only possible before the first child is forked. */
 static const char *set_clocks(const struct image *image) {
   if (image->monotonic_ns) {
     monotonic_offset = image->monotonic_ns - now_ns(CLOCK_MONOTONIC);
     boottime_offset = image->boottime_ns - now_ns(CLOCK_BOOTTIME);
   }
   int64_t offsets[2] = {monotonic_offset, boottime_offset};
-  char text[2][64], pid[16];
+  char text[2][64];
   for (int i = 0; i < 2; i++) {
     int64_t seconds = offsets[i] / 1000000000, rest = offsets[i] % 1000000000;
     if (rest < 0) seconds--, rest += 1000000000;
@@ -154,8 +159,26 @@ static const char *set_clocks(const struct image *image) {
   }
   if (unshare(CLONE_NEWTIME) < 0) return "a clock of its own";
   if (!write_text("/proc/self/timens_offsets", text[0]) || !write_text("/proc/self/timens_offsets", text[1])) return "setting its clock";
-  snprintf(pid, sizeof pid, "%d", image->last_pid ? image->last_pid : FIRST_PID);
-  return write_text("/proc/sys/kernel/ns_last_pid", pid) ? NULL : "choosing its pids";
+  return NULL;
+}
+
+static const char *set_last_pid(pid_t pid) { return write_text("/proc/sys/kernel/ns_last_pid", format("%d", pid)) ? NULL : "choosing its pids"; }
+
+/*
+ * Programs name temporary files and seed random numbers with their PID, so jobs must not all start from the same one.
+ * The first PID is derived from the task's id: the tasks of an array, and consecutive jobs, get different ones.
+ */
+static pid_t first_pid(void) {
+  const char *id = getenv("MOSEY_JOB"), *task = getenv("MOSEY_TASK"), *number = id ? strrchr(id, '.') : NULL;
+  uint64_t base = number ? 0 : (uint64_t)now_ns(CLOCK_REALTIME);
+  for (const char *at = id; number && at < (task ? number + strlen(number) : number); at++) base = (base ^ (unsigned char)*at) * 0x100000001b3u;
+  uint64_t index = task ? strtoull(task, NULL, 10) : number ? strtoull(number + 1, NULL, 10) : 0;
+  int pid_max = 0;
+  FILE *limit = fopen("/proc/sys/kernel/pid_max", "re");
+  if (limit && fscanf(limit, "%d", &pid_max) != 1) pid_max = 0;
+  if (limit) fclose(limit);
+  uint64_t range = pid_max > 2 * FIRST_PIDS_MANY ? FIRST_PIDS_MANY : FIRST_PIDS_FEW;
+  return FIRST_PID_MIN + (pid_t)((base % range + index % range * PIDS_PER_TASK) % range);
 }
 
 /* ---- starting it ---- */
@@ -239,10 +262,13 @@ static const char *bring_back(struct image *image) {
   for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
   const char *why = image_restore(wish, image, inherited, &root);
   for (int i = 0; i < 3; i++) close(inherited[i]);
-  if (!why && !put_input_back(wish->images, streams[0])) why = "its input can't be put back";
+  if (!why && !put_input_back(wish->source, streams[0])) why = "its input can't be put back";
+  /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
+  if (!why) why = set_last_pid(image->last_pid);
+  if (!why && !stop_all(&image->stopped)) why = "the restored job does not stop";
   if (why) return why;
   image_delete(wish);
-  let_go_on(&image->stopped);
+  resume_all(&image->stopped);
   return NULL;
 }
 
@@ -302,45 +328,43 @@ static void end_all(void) {
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-static void image_of(bool ends, const char *older) {
-  struct image image = {.monotonic_ns = now_ns(CLOCK_MONOTONIC) + monotonic_offset, .boottime_ns = now_ns(CLOCK_BOOTTIME) + boottime_offset};
+static void image_of(struct image_request request) {
+  struct image image = {.started_ns = started_ns};
+  struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
-  /* They are looked at when they stand still: else one could end meanwhile, and look strange. */
-  const char *why = stop_all(&image.stopped) ? obstacle() : "a part of it does not stop (it waits for a disk?)";
-  if (!why) {
-    each_thread(mend_wait);
-    /* Who made a call for us comes back into its stop by itself. */
-    if (each_process(mend_mappings) && !stop_all(&image.stopped)) why = "a part of it does not stop";
-  }
-  if (!why && !ends && !is_output_taken()) why = "its home takes no output now";
+  const char *why = prepare_checkpoint(&image.stopped, &snapshot);
+  /* Read after the stop, so that the restored clocks are not behind any time that the job has seen. */
+  image.monotonic_ns = now_ns(CLOCK_MONOTONIC) + monotonic_offset;
+  image.boottime_ns = now_ns(CLOCK_BOOTTIME) + boottime_offset;
+  if (!why && !request.ends && !is_output_taken()) why = "its home takes no output now";
   if (!why && !has_all_input()) why = "its input is still on its way";
-  if (!why) why = image_write(wish, root, &image, ends, *stream_names[0] ? streams[0] : -1, older);
-  if (!why && ends) {
+  if (!why) why = image_write(wish, root, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
+  snapshot_free(&snapshot);
+  if (!why && request.ends) {
     end_all();
-    char job[PATH_MAX];
-    snprintf(job, sizeof job, "%s/commit/job", wish->images);
-    if (wish->travels && rename(wish->travels, job) < 0) why = because("its directory can't be taken along", errno);
+    why = image_take_directory(wish);
     answer(why ? "lost %s" : "saved", why);
     end_with(why ? STATUS_FAILED : STATUS_SAVED);
   }
   if (why) {
     answer("unable %s", why);
   } else {
-    /* The daemon takes all output before this word for a part of the image: none may overtake it. */
+    /* The daemon counts all output before this answer as part of the image, so none may overtake it. */
     answer("kept");
     await_answers_taken();
   }
-  let_go_on(&image.stopped);
+  resume_all(&image.stopped);
 }
 
 static void obey(void) {
+  static bool carries_libraries;
   char order[ORDER_BYTES];
   while (next_order(order, 0)) {
     bool saves = strncmp(order, "save", 4) == 0;
-    if (strcmp(order, "carry") == 0) carries = true;
+    if (strcmp(order, "carry") == 0) carries_libraries = true;
     if (!saves && strcmp(order, "keep") != 0) continue;
-    image_of(saves, saves && order[4] == ' ' ? order + 5 : NULL);
-    carries = false;
+    image_of((struct image_request){saves, carries_libraries, saves && order[4] == ' ' ? order + 5 : NULL});
+    carries_libraries = false;
   }
 }
 
@@ -395,22 +419,23 @@ _Noreturn void inside(const struct wish *given, int to_outer) {
     ssize_t size = readlink(path, stream_names[i], sizeof *stream_names - 1);
     if (size < 0 || strncmp(stream_names[i], "pipe:", 5) != 0) *stream_names[i] = 0;
   }
-  struct image image = {0};
-  bool goes_on = image_exists(wish->images);
-  const char *why = goes_on ? image_read(wish->images, &image) : NULL;
-  if (!why) why = image.stale;
+  struct image image = {.started_ns = now_ns(CLOCK_REALTIME_COARSE)};
+  bool goes_on = image_exists(wish->source);
+  const char *why = goes_on ? image_read(wish->source, &image) : NULL;
+  started_ns = image.started_ns;
   if (!why && goes_on && wish->travels) {
     char job[PATH_MAX];
-    snprintf(job, sizeof job, "%s/job", wish->images);
+    snprintf(job, sizeof job, "%s/job", wish->source);
     if (access(job, F_OK) == 0 && (delete_all(wish->travels, wish), rename(job, wish->travels)) < 0) why = because("its directory can't be put in place", errno);
   }
   if (!why) why = furnish();
   if (!why) why = set_clocks(&image);
+  if (!why && !goes_on) why = set_last_pid(first_pid());
   int error = 0;
   if (!why && goes_on) why = bring_back(&image);
   if (!why && !goes_on) error = begin();
   if (error) answer("refused %d", error);
-  if (why) answer(why == image.stale ? "stale %s" : "lost %s", why);
+  if (why) answer(image.is_stale ? "stale %s" : "lost %s", why);
   if (error || why) end_with(STATUS_FAILED);
   answer("up");
   lower_session();

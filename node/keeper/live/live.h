@@ -2,6 +2,8 @@
 #ifndef MOSEY_LIVE_H
 #define MOSEY_LIVE_H
 
+#include "util.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,7 +17,7 @@
 #define INPUT OWN "/stdin"             /* the file that is its standard input */
 #define NOTES OWN "/run"               /* what CRIU has learnt of this machine's kernel */
 #define NOTES_OUTSIDE SHARED "/mosey-%u" /* where they are without these namespaces, by user */
-#define NAMED SHARED "/.named"         /* files of shared memory whose own have no name any more */
+#define NAMED SHARED "/.named"         /* replacements for deleted files and for libraries */
 #define TRAVELS SHARED "/job"          /* the directory that travels with it, which lies on a disk */
 
 /* A pipe as large as anybody may have one: all input fits that a daemon has sent ahead. */
@@ -26,9 +28,11 @@ enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 /* What it was called with. */
 struct wish {
   const char *criu, *guard;
-  char *images;         /* where an image is found, and left */
+  const char *images;   /* a new image is left in its subdirectory "commit" */
+  const char *source;   /* the image to resume from, if there is one */
   const char *travels;  /* NULL: nothing but the program travels */
   char *directory;      /* where it is to begin */
+  bool shares_directory; /* every machine that runs the job sees the same directory there */
   char *input_file;     /* the file that is its standard input; NULL: it is none */
   bool root;            /* the machine's own: no user namespace is needed */
   char **words;
@@ -60,44 +64,105 @@ void await_answers_taken(void);
 /* An unchanging reason, or one that is good until the next call. */
 const char *because(const char *what, int error);
 
-/* processes.c: all that run in the namespaces but this one */
+/* processes.c: the job's processes, which are all in the PID namespace except this supervisor */
+
+#define SIGNAL_BIT(number) (1ull << ((number) - 1))
 
 struct stopped {
-  pid_t *pids;
-  size_t count, capacity;
+  LIST(pid_t) pids;
 };
 
-/* The text of /proc/PROCESS/NAME, as much as there is room for; "" when there is none. */
+/* Reads /proc/PROCESS/NAME as far as it fits; "" if it does not exist. */
 void read_about(pid_t process, const char *name, char *text, size_t room);
-/* 0 when there is no such process. */
+/* Returns a field of /proc/THREAD/status, or 0. */
+uint64_t status_number(pid_t thread, const char *field, int base);
+/* Returns the state letter of /proc/THREAD/stat; 'X' if the thread is gone. */
+char state_of(pid_t thread);
 pid_t parent_of(pid_t process);
+/* These return the sum of the action's results. */
 int each_process(int (*act)(pid_t));
 int each_thread(int (*act)(pid_t));
-/* Stops whoever is awake, each with exactly one signal; false when somebody does not stop. */
+int each_thread_of(pid_t process, int (*act)(pid_t));
+/* Stops every running process and adds it to the list. Returns false if one does not stop. */
 bool stop_all(struct stopped *stopped);
-/* Lets those go on that were stopped. */
-void let_go_on(struct stopped *stopped);
-void note_stopped(struct stopped *stopped, pid_t pid);
-/* Why they can't be moved, in a user's words; or NULL. */
-const char *obstacle(void);
-
-/* repairs.c: what CRIU does not do for whoever has no rights; all are stopped */
-
-/* Sets waits back onto their system call: else they end early. */
-int mend_wait(pid_t thread);
-/* Gives a name to shared memory that has none any more, and takes the text of files that are gone into memory. */
-int mend_mappings(pid_t process);
-/* Whether to take the system's libraries and programs into memory, too, also those being loaded: so they travel. */
-extern bool carries;
-bool is_of_system(const char *path);
-/* Sets timers going that had expired and were not read. */
-int mend_timers(pid_t process);
+/* Resumes the listed processes and empties the list. */
+void resume_all(struct stopped *stopped);
 
 /*
- * CRIU brings an orphan back below a helper that ends, when the guard does not adopt anybody yet; the orphan would be
- * in no later image. So the guard is made to as soon as it is there. CRIU has stopped itself; returns how it ended.
+ * The functions below that return a string return NULL on success, and otherwise the reason for the user. Notes are
+ * lines of the file "live" in an image. A function that reads one gets the line without its first word.
  */
-int watch_restore(pid_t criu);
+
+struct snapshot;
+
+/* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
+
+const char *prepare_checkpoint(struct stopped *stopped, struct snapshot *snapshot);
+
+/* obstacles.c, sockets.c */
+
+const char *lasting_obstacle(const struct snapshot *snapshot);
+const char *transient_obstacle(const struct snapshot *snapshot);
+bool has_unmovable_connection(const struct snapshot *snapshot);
+/* Explains CRIU's refusal of a Unix socket. */
+const char *external_socket_obstacle(const struct snapshot *snapshot);
+
+/* waits.c: sample before the stop, rewind after it, and prepare before the job resumes */
+
+const char *waits_sample(void);
+const char *waits_rewind(void);
+void waits_prepare_resume(void);
+void waits_write_notes(FILE *notes);
+void waits_read_note(const char *words);
+
+/* deleted.c: a replacement updates the snapshot */
+
+const char *deleted_files_obstacle(const struct snapshot *snapshot);
+const char *deleted_files_replace(struct snapshot *snapshot);
+
+/* attributes.c: restore while the job is still stopped */
+
+void attributes_write_notes(FILE *notes, const struct snapshot *snapshot);
+void attributes_read_wipe_on_fork(const char *words);
+void attributes_read_scheduling(const char *words);
+const char *attributes_restore(void);
+
+/* files.c: is_stale is set if the job has changed a file since, so that no machine can restore the image */
+
+void files_write_notes(FILE *notes, const struct snapshot *snapshot);
+bool files_read_note(char *words);
+bool files_read_legacy_note(const char *words);
+const char *files_restore(const char *shared_directory, bool *is_stale);
+
+/* scratch.c */
+
+void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t job_started_ns, const char *working_directory);
+bool scratch_read_note(char *words);
+const char *scratch_check(void);
+
+/* libraries.c */
+
+/* Whether a file comes with the operating system. Users keep files elsewhere identical themselves. */
+bool is_of_system(const char *path);
+bool libraries_write(FILE *notes, const char *image, const struct snapshot *snapshot, const char *older_image);
+bool libraries_read_note(char *words);
+bool libraries_read_legacy_note(const char *words, const char *image);
+const char *libraries_restore(const char *image);
+bool libraries_is_redirected(const char *path);
+void libraries_forget(void);
+
+/* criu_files.c: the edits take effect together */
+
+void criu_accept_any_size(const char *path);
+void criu_redirect(const char *path, const char *new_path);
+bool criu_apply_edits(const char *images);
+uint64_t read_varint(const uint8_t **at, const uint8_t *end);
+
+/* tree.c */
+
+const char *tree_write_manifest(const char *root, const char *manifest);
+void tree_reduce(const char *root, const char *manifest);
+const char *tree_rebuild(const char *root, const char *manifest);
 
 /* memory.c: large memory goes past CRIU */
 
@@ -110,47 +175,34 @@ bool memory_prepare(const char *images);
 /* Afterwards, while all still stand still. */
 bool memory_fill(void);
 
-/* images.c: an image is a directory with what CRIU writes and what is beside it */
+/* Returns where the older image of the last memory_write holds a file, or -1. */
+int64_t older_image_offset(const char *name);
+/* The open older image, between memory_prepare and memory_fill. */
+int older_image_descriptor(void);
 
-enum { OPEN_FILES_MAX = 64 };
-
-struct open_file {
-  int fd;
-  char *name; /* without its first slash, as CRIU has it */
-};
-
-struct program {
-  int number;
-  char *path;
-};
+/* images.c: an image is a directory with CRIU's files and Mosey's own */
 
 struct image {
   pid_t last_pid;
-  int64_t monotonic_ns, boottime_ns; /* as the program saw them */
-  char streams[3][64];               /* which pipes they were, "" for none */
+  int64_t monotonic_ns, boottime_ns; /* as the job saw them */
+  int64_t started_ns;                /* when the job first started, on the real-time clock */
+  char streams[3][64];               /* the names of the standard streams that are pipes, else "" */
   struct stopped stopped;
-  struct open_file open_files[OPEN_FILES_MAX];
-  size_t open_count;
-  struct program programs[OPEN_FILES_MAX];
-  size_t program_count;
-  const char *stale;                 /* why it is of no use any more; or NULL */
+  bool is_stale; /* set by a restore that can succeed on no machine */
 };
 
-/* files.c: those that were being written, and the programs that run */
-
-void note_files(FILE *notes);
-/* Copies the system's programs that run into this directory, and notes which they are. */
-bool carry_programs(const char *directory, FILE *notes);
-void note_program(const char *words, struct image *image);
-/* Those that are others here come from the image. */
-void bring_programs(const char *directory, struct image *image);
-/* Makes one as it was, by what was noted of it; returns why that can't be, or NULL. */
-const char *put_file_back(const char *words, struct image *image);
+/* What the daemon has asked for. */
+struct image_request {
+  bool ends;              /* the job is killed afterwards */
+  bool carries_libraries; /* the image must also work with other builds of the system's libraries */
+  const char *older;      /* the path of an image that this one may build on, or NULL */
+};
 
 bool image_exists(const char *directory);
-/* NULL, or why not. */
-/* OLDER: the path of an image that this one may build on, or NULL. */
-const char *image_write(const struct wish *wish, pid_t root, struct image *image, bool ends, int input, const char *older);
+const char *image_write(const struct wish *wish, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
+                        int input);
+/* Completes the image of a job that has been killed, by moving its private directory in. */
+const char *image_take_directory(const struct wish *wish);
 const char *image_read(const char *directory, struct image *image);
 const char *image_restore(const struct wish *wish, struct image *image, const int streams[3], pid_t *root);
 bool put_input_back(const char *images, int stream);

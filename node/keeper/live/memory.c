@@ -24,7 +24,6 @@
 #include <unistd.h>
 
 enum {
-  PAGE = 4096,
   PAGES_MIN = 64, /* less is not worth a look */
   AT_ONCE = 256,  /* pages */
   FILES_MAX = 4096,
@@ -99,23 +98,13 @@ static bool add_piece(int process, uint64_t address, uint64_t pages, off_t from,
 
 /* ---- CRIU's lists of pages: records of protobuf, each behind its size ---- */
 
-static uint64_t number(const uint8_t **at, const uint8_t *end) {
-  uint64_t value = 0;
-  for (int shift = 0; *at < end && shift < 64; shift += 7) {
-    uint8_t byte = *(*at)++;
-    value |= (uint64_t)(byte & 127) << shift;
-    if (!(byte & 128)) break;
-  }
-  return value;
-}
-
 enum { FIELDS = 6 };
 
 static void read_record(const uint8_t *at, size_t size, uint64_t fields[FIELDS]) {
   const uint8_t *end = at + size;
   memset(fields, 0, FIELDS * sizeof *fields);
   while (at < end) {
-    uint64_t key = number(&at, end), value = number(&at, end); /* they are all numbers */
+    uint64_t key = read_varint(&at, end), value = read_varint(&at, end); /* they are all numbers */
     if (key >> 3 < FIELDS) fields[key >> 3] = value;
   }
 }
@@ -230,6 +219,22 @@ static bool divide(const struct maps *maps, const struct map *map, int directory
 
 static struct maps older_maps;
 
+struct older_file {
+  char *name;
+  off_t offset;
+};
+
+static LIST(struct older_file) older_libraries;
+
+int64_t older_image_offset(const char *name) {
+  EACH(file, older_libraries) {
+    if (strcmp(file->name, name) == 0) return file->offset;
+  }
+  return -1;
+}
+
+int older_image_descriptor(void) { return older; }
+
 /* An image that was packed: "mosey-directory/1", then each file with its name, mode, size and bytes. */
 static bool read_older(const char *path) {
   static const char head[] = "mosey-directory/1\n";
@@ -237,6 +242,8 @@ static bool read_older(const char *path) {
   size_t count = 0;
   char begin[sizeof head - 1], name[PATH_MAX];
   off_t at = sizeof begin;
+  EACH(file, older_libraries) free(file->name);
+  CLEAR(older_libraries);
   older = open(path, O_RDONLY | O_CLOEXEC);
   if (older < 0 || pread(older, begin, sizeof begin, 0) != sizeof begin || memcmp(begin, head, sizeof begin) != 0) return false;
   while (true) {
@@ -258,6 +265,7 @@ static bool read_older(const char *path) {
     size = be64toh(size);
     if (strncmp(name, "pagemap-", 8) == 0 && !read_map(&older_maps, name, older, at, (off_t)size)) return false;
     if (count < FILES_MAX && sscanf(name, "pages-%u.img", &places[count].id) == 1) places[count++].from = at;
+    if (starts_with(name, "libraries/")) *APPEND(older_libraries) = (struct older_file){duplicate(name), at};
     at += (off_t)size;
   }
   for (size_t i = 0; i < older_maps.count; i++)
@@ -306,12 +314,7 @@ static bool take_changes(int process, const struct run *run) {
   return true;
 }
 
-static int count_of(pid_t process) {
-  char text[512];
-  read_about(process, "stat", text, sizeof text);
-  char *name_end = strrchr(text, ')');
-  return name_end && name_end[1] && name_end[2] != 'Z';
-}
+static int count_of(pid_t process) { return !strchr("ZX", state_of(process)); }
 
 /* CRIU numbers its files of pages: those of processes come first. */
 int memory_hide(const char *images) {
@@ -344,7 +347,7 @@ bool memory_write(const char *images, const char *older_image, int hidden) {
   }
   snprintf(path, sizeof path, "%s/changes", images);
   FILE *list = done ? fopen(path, "we") : NULL;
-  done = list && fprintf(list, "%s\n", older_image) > 0 && fwrite(pieces, sizeof *pieces, piece_count, list) == piece_count;
+  done = list && fprintf(list, "%s\n", older_image) > 0 && (!piece_count || fwrite(pieces, sizeof *pieces, piece_count, list) == piece_count);
   if (list && fclose(list) != 0) done = false;
   close_file(&directory);
   close_file(&changed);

@@ -4,12 +4,12 @@
  *   warden -- mosd-live -- first process -- guard -- PROGRAM -- what it starts
  *                          \___ namespaces of its own ___________________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t TRAVELS] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t TRAVELS] [-s] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] -p              whether that can be done here: moves a small program, and says it
  *
  * If the directory IMAGES has an image, the program goes on from there, else it begins. TRAVELS is a directory that
  * travels with it, and is /dev/shm/job for it on every node. It ends as the program has ended, and passes on every
- * signal. Descriptor 3 has orders (inside.c), 4 takes answers, a line each:
+ * signal. -s says that the working directory is known to be shared. Descriptor 3 has orders (inside.c), 4 takes answers, a line each:
  *
  *   up           it runs
  *   refused N    it can't be started, for this errno
@@ -57,7 +57,7 @@ static bool map_ids(pid_t pid) {
 }
 
 static _Noreturn void run_plain(const struct wish *wish, const sigset_t *mask, const char *why) {
-  if (image_exists(wish->images)) {
+  if (image_exists(wish->source)) {
     answer("lost %s", why);
     _exit(STATUS_FAILED);
   }
@@ -109,17 +109,27 @@ static char *input_file(void) {
   return size > 0 && path[0] == '/' ? path : NULL;
 }
 
+/* The job's PATH is not consulted: it may lack /usr/sbin, where Debian installs CRIU. */
+static const char *locate_criu(const char *name) {
+  static const char *const directories[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"};
+  for (size_t i = 0; !strchr(name, '/') && i < LENGTH(directories); i++)
+    if (access(format("%s/%s", directories[i], name), X_OK) == 0) return duplicate(format("%s/%s", directories[i], name));
+  return name;
+}
+
 int main(int count, char **arguments) {
   struct wish wish = {.criu = "criu", .guard = "mosd-guard", .root = geteuid() == 0};
   bool probes = false;
   syscall(SYS_close_range, ANSWERS + 1, ~0u, 0); /* what somebody has left open would be in no image */
-  for (int option; (option = getopt(count, arguments, "+c:g:t:p")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+c:g:t:ps")) > 0;) {
     if (option == 'c') wish.criu = optarg;
     if (option == 'g') wish.guard = optarg;
     if (option == 't') wish.travels = optarg;
+    if (option == 's') wish.shares_directory = true;
     if (option == 'p') probes = true;
     if (option == '?') return 2;
   }
+  wish.criu = locate_criu(wish.criu);
   if (probes) return probe(&wish);
   if (count - optind < 2) {
     fprintf(stderr, "mosd-live: it is started by mosd\n");
@@ -129,8 +139,9 @@ int main(int count, char **arguments) {
   wish.words = arguments + optind + 1;
   wish.directory = getcwd(NULL, 0);
   wish.input_file = input_file();
-  char *left;
-  if (asprintf(&left, "%s/commit", wish.images) > 0 && image_exists(left)) wish.images = left;
+  /* An image that the daemon could not take is still where the last run left it. */
+  const char *left = format("%s/commit", wish.images);
+  wish.source = image_exists(left) ? duplicate(left) : wish.images;
   fcntl(ORDERS, F_SETFD, FD_CLOEXEC);
   fcntl(ANSWERS, F_SETFD, FD_CLOEXEC);
 

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "live.h"
 
+#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -15,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 10000, ORDERS = 3, ANSWERS = 4, FREE = 10 };
+enum { PATIENCE_MS = 10000, ORDERS = 3, ANSWERS = 4, FREE = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
 
 static char said[512];
 
@@ -72,14 +73,16 @@ static int delete_one(const char *path, const struct stat *file, int kind, struc
   return remove(path);
 }
 
+static const char INSTALL_CRIU[] = "install criu, version 4 or later; on Debian 12, run libexec/get-criu of this installation";
+
 static const char *cure(const char *why) {
   static const struct {
     const char *part, *words;
-  } known[] = {{"no such program", "install criu, version 4 or later"},
+  } known[] = {{"no such program", INSTALL_CRIU},
                {"No space left on device", "sysctl -w user.max_user_namespaces=15000"},
                {"user namespace", "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
                {"/proc of its own", "start the daemon outside of the container, or with a /proc that is not covered"},
-               {"image", "install criu, version 4 or later"}};
+               {"CRIU", INSTALL_CRIU}};
   for (size_t i = 0; i < sizeof known / sizeof *known; i++)
     if (strstr(why, known[i].part)) return known[i].words;
   return "";
@@ -118,8 +121,14 @@ static const char *version_of(const char *criu) {
   return version;
 }
 
+/* The size of the area in which this CPU saves its registers with XSAVE, or the fixed size of FXSAVE. */
+static unsigned xsave_bytes(void) {
+  unsigned eax, ebx = 0, ecx, edx;
+  return __get_cpuid_count(XSAVE_LEAF, 0, &eax, &ebx, &ecx, &edx) && ebx ? ebx : FXSAVE_BYTES;
+}
+
 static int able(const char *version) {
-  printf("able\t%s\n", version);
+  printf("able\t%s\t%u\n", version, xsave_bytes());
   return 0;
 }
 
@@ -134,7 +143,7 @@ int probe(const struct wish *wish) {
   }
   char directory[] = "/tmp/mosd-live-XXXXXX", found[PATH_MAX];
   if (find_program(wish->criu, found)) {
-    printf("unable\tthere is no such program as %s\tinstall criu, version 4 or later\n", wish->criu);
+    printf("unable\tthere is no such program as %s\t%s\n", wish->criu, INSTALL_CRIU);
     return 1;
   }
   signal(SIGPIPE, SIG_IGN);

@@ -5,7 +5,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/syscall.h>
 #include <sys/types.h>
+
+/* Headers older than Linux 5.9 lack this number. */
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
 
 enum {
   PROTOCOL_VERSION = 4,

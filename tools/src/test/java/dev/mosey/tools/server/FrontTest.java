@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The native front, as built, with launchers that only say that they were called. */
 class FrontTest {
   private static final Path FRONT =
-      Path.of(System.getProperty("mosey.root", ".."), "tools/target/native/mosey-front");
+      Path.of(System.getProperty("mosey.root", ".."), "tools/target/native/sanitized-front");
 
   private static final char CTRL_D = 4;
 

@@ -1,0 +1,286 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A live job resumes over the files that it had, or not at all. */
+class LiveFilesIT {
+  private final LiveProcess job = new LiveProcess();
+
+  @AfterEach
+  void stop() {
+    job.close();
+  }
+
+  @Test
+  void thePrivateDirectoriesAreExactCopies() throws IOException {
+    job.start(
+        """
+        list() { find $TMPDIR /dev/shm/d -printf '%p %y %m %n %T@ %l\\n' | sort; }
+        mkdir /dev/shm/d
+        for d in $TMPDIR /dev/shm/d; do (
+          cd $d; echo a >one; ln one two; ln -s /etc/passwd out; mkfifo pipe; : >'odd %41
+        name'; mkdir -m 3750 sub; echo s >sub/secret; chmod 0 sub/secret; chmod 500 sub
+          touch -d 1969-12-31T01:02:03.5 one
+        ) done
+        /usr/bin/python3 -c 'import os, socket
+        os.setxattr(os.environ["TMPDIR"] + "/one", "user.k", b"v\\0 w")
+        socket.socket(socket.AF_UNIX).bind(os.environ["TMPDIR"] + "/stale")'
+        list >before; ready; list | diff before -
+        echo b >>$TMPDIR/one; cat $TMPDIR/two
+        py 'print(os.getxattr(os.environ["TMPDIR"] + "/one", "user.k"))'
+        """);
+    job.migrate("beta").checkpoint().powerOff("beta");
+
+    assertThat(job.restore("gamma")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("a\nb\nb'v\\x00 w'\n");
+  }
+
+  @Test
+  void aSocketAndALockInThePrivateDirectoryMigrate() throws IOException {
+    job.start(
+        """
+        exec 9>$TMPDIR/lock; flock 9
+        py '
+        import multiprocessing
+        with multiprocessing.Manager() as manager:
+            shared = manager.dict(before=1)
+            ready()
+            child = multiprocessing.Process(target=shared.update, args=({"after": 2},))
+            child.start(), child.join()
+            print(shared, os.system("flock -n $TMPDIR/lock true") != 0)'
+        """);
+
+    assertThat(job.checkpoint().migrate("beta").migrate("gamma").finish())
+        .isEqualTo("{'before': 1, 'after': 2} True\n");
+  }
+
+  static Stream<Arguments> obstacles() {
+    return Stream.of(
+        Arguments.of(
+            "import fcntl; f = open('f', 'w'); fcntl.flock(f, fcntl.LOCK_EX)",
+            "holds a lock on %s/f,"),
+        Arguments.of(
+            "import fcntl; f = open('f', 'w+'); fcntl.lockf(f, fcntl.LOCK_SH)",
+            "holds a lock on %s/f,"),
+        Arguments.of(
+            """
+            import ctypes, mmap
+            f = open('f', 'w+'); f.truncate(4096); m = mmap.mmap(f.fileno(), 0)
+            c = ctypes.CDLL(None); a = ctypes.create_string_buffer(16)
+            p = ctypes.byref(ctypes.c_char.from_buffer(m))
+            c.pthread_mutexattr_setpshared(a, 1); c.pthread_mutexattr_setrobust(a, 1)
+            c.pthread_mutex_init(p, a); c.pthread_mutex_lock(p)\
+            """,
+            "robust mutex in %s/f,"),
+        Arguments.of(
+            "import sqlite3; c = sqlite3.connect('/dev/shm/r'); c.execute('create table t(i)')",
+            "SQLite database /dev/shm/r open"),
+        Arguments.of(
+            "d = os.scandir('/dev/shm/job'); next(d)", "reading the directory /dev/shm/job,"),
+        Arguments.of(
+            "os.mkfifo('f'); f = os.open('f', os.O_RDONLY | os.O_NONBLOCK)", "named pipe %s/f,"),
+        Arguments.of(
+            """
+            import threading
+            t = threading.Thread(target=time.sleep, args=(99,), daemon=True); t.start()
+            f = open('/proc/self/task/%d/stat' % t.native_id)\
+            """,
+            "cannot reopen the files of a thread"),
+        Arguments.of(
+            """
+            import atexit, ctypes
+            c = ctypes.CDLL(None); s = c.semget(0, 1, 0o600); atexit.register(c.semctl, s, 0, 0)
+            c.semop(s, (ctypes.c_short * 3)(0, 1, 0), 1)\
+            """,
+            "System V semaphores"),
+        Arguments.of(
+            """
+            import socket, struct, threading
+            a, b = socket.socketpair()
+            a.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', 99, 0))
+            threading.Thread(target=a.recv, args=(1,), daemon=True).start(); time.sleep(0.2)\
+            """,
+            "socket with a timeout"));
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @MethodSource("obstacles")
+  void whatCannotBePreservedIsRefusedAndTheJobRunsOn(String setUp, String reason)
+      throws IOException {
+    job.start("py \"" + setUp + "\nready(); print('end')\"");
+
+    assertThat(job.order("save")).startsWith("unable ").contains(reason.formatted(job.folder()));
+    assertThat(job.finish()).isEqualTo("end\n");
+  }
+
+  @Test
+  void aConnectionToALocalServiceIsNamed() throws IOException {
+    Path path = job.folder().resolve("service");
+    try (ServerSocketChannel service = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      service.bind(UnixDomainSocketAddress.of(path));
+      Files.setAttribute(path, "unix:mode", 0777);
+      job.start(
+          "py \"import socket; s = socket.socket(socket.AF_UNIX); s.connect('service'); ready()\"");
+      try (SocketChannel connection = service.accept()) {
+        assertThat(job.order("save")).contains("a service of this machine through " + path);
+        assertThat(connection.isOpen()).isTrue();
+        job.finish();
+      }
+    }
+  }
+
+  @Test
+  void aLockThatIsHeldOnlyBrieflyIsNoObstacle() throws IOException {
+    job.start(
+        """
+        py '
+        import fcntl
+        f = open("f", "w")
+        fcntl.flock(f, fcntl.LOCK_EX)
+        import signal
+        signal.signal(signal.SIGCHLD, lambda *_: fcntl.flock(f, fcntl.LOCK_UN))
+        if not os.fork():
+            while not os.path.exists("go"): time.sleep(0.02)
+            os._exit(0)
+        ready()'
+        """);
+
+    // The first stop of the child sends the SIGCHLD that releases the lock.
+    assertThat(job.migrate("beta").finish()).isEmpty();
+  }
+
+  /** Starts a job that does the second step after its checkpoint, and then loses its machine. */
+  private void loseAfter(String first, String second, String result) throws IOException {
+    job.start(
+        """
+        py "%s
+        print('ready')
+        while not os.path.exists('step'): time.sleep(0.02)
+        %s
+        print('stepped')
+        while not os.path.exists('go'): time.sleep(0.02)
+        print(%s)"
+        """
+            .formatted(first, second, result));
+    job.checkpoint();
+    Files.createFile(job.folder().resolve("step"));
+    job.awaitOutput("stepped");
+    job.powerOff("alpha");
+  }
+
+  static Stream<Arguments> overwrites() {
+    return Stream.of(
+        Arguments.of("f = open('f', 'w+b', 0); f.write(b'0')", "f.seek(0); f.write(b'1more')"),
+        Arguments.of(
+            "f = open('f', 'wb', 0); f.write(b'0' * 99999)", "os.pwrite(f.fileno(), b'1', 50000)"),
+        Arguments.of(
+            "import mmap; f = open('f', 'w+'); f.truncate(99); m = mmap.mmap(f.fileno(), 0); m[0] ="
+                + " 1",
+            "m[0] += 1"));
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @MethodSource("overwrites")
+  void aJobDoesNotResumeOverAFileThatItHasOverwritten(String first, String second)
+      throws IOException {
+    loseAfter("g = open('g', 'wb', 0); " + first, "g.write(b'kept'); " + second, "0");
+
+    assertThat(job.restore("beta"))
+        .isEqualTo("stale " + job.folder() + "/f was changed after the checkpoint");
+    assertThat(job.folder().resolve("g")).hasContent("kept");
+  }
+
+  @Test
+  void whatWasOnlyAddedSinceTheCheckpointIsWrittenOnce() throws IOException {
+    loseAfter("f = open('f', 'wb', 0); f.write(b'a')", "f.write(b'b')", "open('f').read()");
+
+    assertThat(job.restore("beta")).isEqualTo("up");
+    assertThat(job.finish()).endsWith("\nab\n");
+  }
+
+  @Test
+  void anInputThatGrowsWhileTheJobIsFrozenIsReadOn() throws IOException {
+    job.start("printf '1\\n2\\n' >in; exec 5<in 6<in; read a <&5; ready; cat <&5; cat <&6").save();
+    job.on("beta", "echo 3 >>in").ok();
+
+    assertThat(job.restore("beta")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("2\n3\n1\n2\n3\n");
+  }
+
+  @Test
+  void anOpenFileOfOneMachineIsNotConfusedWithAnothers() throws IOException {
+    job.on("alpha", "echo new >~/data").ok();
+    job.on("beta", "echo old >~/data; touch -d 2020-01-01 ~/data").ok();
+    job.start("exec 5<~/data; ready; cat <&5").save();
+
+    assertThat(job.restore("beta"))
+        .isEqualTo("lost /home/user/data is not the file that the job was using");
+    assertThat(job.restore("gamma")).contains("/home/user/data", "No such file");
+    job.on("gamma", "echo new >~/data").ok();
+    assertThat(job.restore("gamma")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("new\n");
+  }
+
+  @Test
+  void anotherMachinesFileIsNeverCutBack() throws IOException {
+    job.on("beta", "echo precious >~/log").ok();
+    job.start("exec 5>~/log; ready").save();
+
+    assertThat(job.restore("beta")).startsWith("lost /home/user/log is not the file");
+    assertThat(job.on("beta", "cat ~/log").out()).isEqualTo("precious\n");
+  }
+
+  @Test
+  void aJobThatKeepsAFileInTmpResumesOnlyWhereThatFileIs() throws IOException {
+    job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f").save();
+
+    assertThat(job.restore("beta"))
+        .startsWith("lost the job has written /tmp/part.")
+        .contains("$TMPDIR");
+    assertThat(job.restore("alpha")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("1\n2\n");
+  }
+
+  @Test
+  void filesThatOtherProgramsWriteToTmpAreNoObstacle() throws IOException {
+    job.start("ready");
+    job.on("alpha", "echo x >/tmp/unrelated").ok();
+
+    assertThat(job.migrate("beta").finish()).isEmpty();
+  }
+
+  /** The released program is built from the repository's history. */
+  @Test
+  void aCheckpointOfTheLastReleaseIsRestored() throws IOException {
+    try (Installation build = new Installation()) {
+      String script =
+          "git -C \"$0\" archive 9886756d node/keeper | tar x && make -s -C node/keeper"
+              + " OUT=$PWD $PWD/mosd-live $PWD/mosd-guard";
+      build.run("sh", "-c", script, build.root().toString()).ok();
+      job.usePrograms(build.folder());
+      job.start(
+          "exec 5>out 6>>log; echo a | tee $TMPDIR/t >&5; ready; echo b >&5; cat out $TMPDIR/t"
+              + " log");
+      assertThat(job.order("carry\nsave")).isEqualTo("saved");
+      job.on("beta", "echo lost >>out; echo other >>log").ok();
+      job.usePrograms(build.root().resolve("node/runtime/target/sanitized"));
+    }
+
+    assertThat(job.restore("gamma")).isEqualTo("up");
+    assertThat(job.migrate("beta").finish()).isEqualTo("a\nb\na\nother\n");
+  }
+}

@@ -1,0 +1,125 @@
+/* Saves and restores the state of processes and threads that CRIU 4.1 loses. */
+#define _GNU_SOURCE
+#include "live.h"
+#include "remote.h"
+#include "snapshot.h"
+
+#include <dirent.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+enum { ADVICE_WIPE_ON_FORK = 18, IOPRIO_OF_THREAD = 1, IOPRIO_CLASS_SHIFT = 13 };
+
+struct range {
+  pid_t pid;
+  long from, to;
+};
+
+struct scheduling {
+  pid_t thread;
+  int io_priority;
+  cpu_set_t cpus; /* empty if the thread is not pinned */
+};
+
+static LIST(struct range) wiped_on_fork;
+static LIST(struct scheduling) threads;
+static FILE *notes;
+
+static int io_priority(pid_t thread) {
+  int priority = (int)syscall(SYS_ioprio_get, IOPRIO_OF_THREAD, thread);
+  return priority > 0 && priority >> IOPRIO_CLASS_SHIFT ? priority : 0;
+}
+
+/* A thread that has the supervisor's CPUs is not pinned, and gets all CPUs of the next machine. */
+static int write_thread(pid_t thread) {
+  cpu_set_t own, its;
+  bool is_pinned = sched_getaffinity(0, sizeof own, &own) == 0 && sched_getaffinity(thread, sizeof its, &its) == 0 && !CPU_EQUAL(&own, &its);
+  int priority = io_priority(thread) == io_priority(0) ? 0 : io_priority(thread);
+  if (!is_pinned && !priority) return 0;
+  fprintf(notes, "scheduling %d %d", thread, priority);
+  for (size_t cpu = 0; is_pinned && cpu < CPU_SETSIZE; cpu++)
+    if (CPU_ISSET(cpu, &its)) fprintf(notes, " %zu", cpu);
+  fputc('\n', notes);
+  return 0;
+}
+
+void attributes_write_notes(FILE *file, const struct snapshot *snapshot) {
+  notes = file;
+  EACH(mapping, snapshot->mappings) {
+    if (mapping->wipes_on_fork) fprintf(notes, "wipe-on-fork %d %lx %lx\n", mapping->pid, mapping->from, mapping->to);
+  }
+  each_thread(write_thread);
+}
+
+void attributes_read_wipe_on_fork(const char *words) {
+  struct range range;
+  if (sscanf(words, "%d %lx %lx", &range.pid, &range.from, &range.to) == 3) *APPEND(wiped_on_fork) = range;
+}
+
+void attributes_read_scheduling(const char *words) {
+  struct scheduling scheduling = {0};
+  int size;
+  size_t cpu;
+  if (sscanf(words, "%d %d%n", &scheduling.thread, &scheduling.io_priority, &size) != 2) return;
+  for (words += size; sscanf(words, "%zu%n", &cpu, &size) == 1; words += size) CPU_SET(cpu, &scheduling.cpus);
+  *APPEND(threads) = scheduling;
+}
+
+/* Without this flag, forked children inherit glibc's random state and all draw the same numbers. */
+static bool restore_wipe_on_fork(const struct range *range) {
+  struct remote remote;
+  if (!remote_begin(&remote, range->pid)) return false;
+  long result = REMOTE_CALL(&remote, SYS_madvise, range->from, range->to - range->from, ADVICE_WIPE_ON_FORK);
+  remote_end(&remote);
+  return result == 0;
+}
+
+static long long number_after(const char *text, const char *name, long long *second) {
+  const char *at = strstr(text, name);
+  long long first = 0;
+  if (at && second) sscanf(at + strlen(name), " (%lld, %lld)", &first, second);
+  if (at && !second) sscanf(at + strlen(name), " %lld", &first);
+  return first;
+}
+
+/* CRIU restores a periodic timerfd as disarmed if it had expired and was not yet read. */
+static void rearm_timer(pid_t pid, const char *fd) {
+  char info[1024];
+  long long rest_ns = 0, period_ns = 0;
+  read_about(pid, format("fdinfo/%s", fd), info, sizeof info);
+  long long rest = number_after(info, "it_value:", &rest_ns), period = number_after(info, "it_interval:", &period_ns);
+  if (!number_after(info, "ticks:", NULL) || rest || rest_ns || !(period || period_ns)) return;
+  int timer = borrow_descriptor(pid, atoi(fd));
+  if (timer < 0) return;
+  timerfd_settime(timer, 0, &(struct itimerspec){{period, period_ns}, {0, 1}}, NULL);
+  close(timer);
+}
+
+static int rearm_timers(pid_t pid) {
+  DIR *descriptors = opendir(format("/proc/%d/fd", pid));
+  for (struct dirent *entry; descriptors && (entry = readdir(descriptors));) {
+    char target[64] = "";
+    if (readlinkat(dirfd(descriptors), entry->d_name, target, sizeof target - 1) > 0 && strcmp(target, "anon_inode:[timerfd]") == 0)
+      rearm_timer(pid, entry->d_name);
+  }
+  if (descriptors) closedir(descriptors);
+  return 0;
+}
+
+const char *attributes_restore(void) {
+  EACH(range, wiped_on_fork) {
+    if (!restore_wipe_on_fork(range)) return "the job's wipe-on-fork memory cannot be restored";
+  }
+  EACH(each, threads) {
+    /* This fails if the machine has none of the CPUs. The thread then runs on any. */
+    if (CPU_COUNT(&each->cpus)) sched_setaffinity(each->thread, sizeof each->cpus, &each->cpus);
+    if (each->io_priority) syscall(SYS_ioprio_set, IOPRIO_OF_THREAD, each->thread, each->io_priority);
+  }
+  each_process(rearm_timers);
+  CLEAR(wiped_on_fork);
+  CLEAR(threads);
+  return NULL;
+}

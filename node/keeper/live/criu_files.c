@@ -1,0 +1,134 @@
+/*
+ * Edits the regular files in CRIU's files.img before a restore. CRIU's --inherit-fd is no substitute: it gives all
+ * descriptors of a path one shared position.
+ *
+ * The file has two magic numbers, followed by protobuf messages that are each preceded by their size.
+ */
+#define _GNU_SOURCE
+#include "live.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { MAGIC_BYTES = 8, MESSAGE_BYTES_MAX = 64 << 20 };
+enum { VARINT = 0, BYTES = 2 };
+/* Field numbers, from CRIU's images/fdinfo.proto and images/regfile.proto. */
+enum { FILE_ENTRY_REGULAR = 3, REGULAR_NAME = 6, REGULAR_SIZE = 8 };
+
+struct edit {
+  char *path;
+  char *new_path; /* NULL: keep the path, but accept any size */
+};
+
+struct field {
+  uint64_t number;
+  const uint8_t *start, *content, *end;
+};
+
+static LIST(struct edit) edits;
+
+void criu_accept_any_size(const char *path) { *APPEND(edits) = (struct edit){duplicate(path), NULL}; }
+
+void criu_redirect(const char *path, const char *new_path) { *APPEND(edits) = (struct edit){duplicate(path), duplicate(new_path)}; }
+
+uint64_t read_varint(const uint8_t **at, const uint8_t *end) {
+  uint64_t value = 0;
+  for (int shift = 0; *at < end && shift < 64; shift += 7) {
+    uint8_t byte = *(*at)++;
+    value |= (uint64_t)(byte & 127) << shift;
+    if (!(byte & 128)) break;
+  }
+  return value;
+}
+
+static void write_varint(FILE *out, uint64_t value) {
+  for (; value > 127; value >>= 7) fputc((int)(value & 127) | 128, out);
+  fputc((int)value, out);
+}
+
+static void write_bytes_field(FILE *out, uint64_t number, const void *content, size_t size) {
+  write_varint(out, number << 3 | BYTES);
+  write_varint(out, size);
+  fwrite(content, 1, size, out);
+}
+
+/* Reads the field that starts at field->end. The two messages of interest have only varints and byte strings. */
+static bool next_field(struct field *field, const uint8_t *end) {
+  const uint8_t *at = field->start = field->end;
+  if (at >= end) return false;
+  uint64_t key = read_varint(&at, end), value = read_varint(&at, end);
+  if ((key & 7) != VARINT && ((key & 7) != BYTES || value > (uint64_t)(end - at))) return false;
+  field->number = key >> 3;
+  field->content = at;
+  field->end = (key & 7) == BYTES ? at + value : at;
+  return true;
+}
+
+static bool find_field(const uint8_t *start, const uint8_t *end, uint64_t number, struct field *field) {
+  field->end = start;
+  while (next_field(field, end))
+    if (field->number == number) return true;
+  return false;
+}
+
+static const struct edit *edit_for(const struct field *regular) {
+  struct field name;
+  if (!find_field(regular->content, regular->end, REGULAR_NAME, &name)) return NULL;
+  size_t size = (size_t)(name.end - name.content);
+  EACH(edit, edits) {
+    if (strlen(edit->path) == size && memcmp(edit->path, name.content, size) == 0) return edit;
+  }
+  return NULL;
+}
+
+/* Writes a message with one field replaced by this content, or removed if the content is NULL. */
+static void write_replacing(FILE *out, const uint8_t *start, const uint8_t *end, uint64_t number, const void *content, size_t size) {
+  struct field field;
+  if (!find_field(start, end, number, &field)) field.start = field.end = end;
+  fwrite(start, 1, (size_t)(field.start - start), out);
+  if (content) write_bytes_field(out, number, content, size);
+  fwrite(field.end, 1, (size_t)(end - field.end), out);
+}
+
+static void write_entry(FILE *out, const uint8_t *entry, uint32_t size) {
+  struct field regular;
+  const struct edit *edit = find_field(entry, entry + size, FILE_ENTRY_REGULAR, &regular) ? edit_for(&regular) : NULL;
+  char *inner = NULL, *outer = NULL;
+  size_t inner_size = 0, outer_size = 0;
+  FILE *buffer;
+  if (edit && (buffer = open_memstream(&inner, &inner_size))) {
+    write_replacing(buffer, regular.content, regular.end, edit->new_path ? REGULAR_NAME : REGULAR_SIZE, edit->new_path,
+                    edit->new_path ? strlen(edit->new_path) : 0);
+    fclose(buffer);
+  }
+  if (inner && (buffer = open_memstream(&outer, &outer_size))) {
+    write_replacing(buffer, entry, entry + size, FILE_ENTRY_REGULAR, inner, inner_size);
+    fclose(buffer);
+    entry = (const uint8_t *)outer;
+    size = (uint32_t)outer_size;
+  }
+  fwrite(&size, sizeof size, 1, out);
+  fwrite(entry, 1, size, out);
+  free(inner);
+  free(outer);
+}
+
+bool criu_apply_edits(const char *images) {
+  if (!edits.count) return true;
+  uint8_t magic[MAGIC_BYTES];
+  FILE *in = fopen(format("%s/files.img", images), "re"), *out = fopen(format("%s/files.new", images), "we");
+  bool is_done = in && out && fread(magic, sizeof magic, 1, in) == 1 && fwrite(magic, sizeof magic, 1, out) == 1;
+  for (uint32_t size; is_done && fread(&size, sizeof size, 1, in) == 1;) {
+    uint8_t *entry = allocate(size <= MESSAGE_BYTES_MAX ? size : 0);
+    is_done = size <= MESSAGE_BYTES_MAX && fread(entry, 1, size, in) == size;
+    if (is_done) write_entry(out, entry, size);
+    free(entry);
+  }
+  if (in) fclose(in);
+  if (out && (ferror(out) | fclose(out))) is_done = false;
+  EACH(edit, edits) free(edit->path), free(edit->new_path);
+  CLEAR(edits);
+  return is_done && rename(format("%s/files.new", images), format("%s/files.img", images)) == 0;
+}

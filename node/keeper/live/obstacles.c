@@ -1,0 +1,169 @@
+/* Decides whether a stopped job can be checkpointed without changing its result, and gives the reason if not. */
+#define _GNU_SOURCE
+#include "live.h"
+#include "remote.h"
+#include "snapshot.h"
+
+#include <fcntl.h>
+#include <linux/futex.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sem.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+enum { MEMORY_DEVICES = 1, SECCOMP_FILTER = 2 };
+
+static const char TERMINAL[] = "it uses a terminal";
+static const char SYSTEM_V_MEMORY[] = "it uses System V shared memory";
+static const char NETWORK[] = "it has an open network connection";
+
+static const struct snapshot *job;
+static const char *found;
+
+/* ---- lasting obstacles ---- */
+
+static bool is_sqlite_database(const struct descriptor *descriptor) {
+  static const char header[] = "SQLite format 3";
+  if (!S_ISREG(descriptor->file.st_mode) || (descriptor->flags & O_ACCMODE) != O_RDWR || descriptor->is_deleted) return false;
+  /* A new database stays empty until its first commit. */
+  if (descriptor->file.st_size == 0) return strstr(strrchr(descriptor->path, '/'), ".db") || strstr(strrchr(descriptor->path, '/'), "sqlite");
+  char start[sizeof header] = "";
+  int file = open(descriptor_link(descriptor), O_RDONLY | O_CLOEXEC);
+  bool is_database = file >= 0 && read(file, start, sizeof start) == sizeof start && memcmp(start, header, sizeof header) == 0;
+  if (file >= 0) close(file);
+  return is_database;
+}
+
+static const char *descriptor_obstacle(const struct descriptor *descriptor) {
+  const char *path = descriptor->path;
+  int process, thread;
+  if (starts_with(path, "anon_inode:[io_uring]")) return "it uses io_uring";
+  if (starts_with(path, "anon_inode:[userfaultfd]")) return "it uses userfaultfd";
+  if (starts_with(path, "anon_inode:inotify") && getuid()) return "it watches files (inotify)";
+  if (starts_with(path, "/dev/ptmx") || starts_with(path, "/dev/pts/")) return TERMINAL;
+  if (S_ISBLK(descriptor->file.st_mode) || (S_ISCHR(descriptor->file.st_mode) && major(descriptor->file.st_rdev) != MEMORY_DEVICES))
+    return format("the job has the device %s open", path);
+  if (sscanf(path, "/proc/%d/task/%d", &process, &thread) == 2 && process != thread)
+    return format("the job has %s open, and CRIU cannot reopen the files of a thread", path);
+  if (is_below(path, SHARED) && is_sqlite_database(descriptor))
+    return format("the job has the SQLite database %s open, and SQLite stops writing to a file that was copied; keep it in a shared directory", path);
+  return NULL;
+}
+
+static ino_t mount_namespace(pid_t pid) {
+  struct stat space;
+  return stat(format("/proc/%d/ns/mnt", pid), &space) < 0 ? 0 : space.st_ino;
+}
+
+static int check_process(pid_t pid) {
+  if (found || state_of(pid) == 'Z') return 0;
+  if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) found = "it filters its system calls (seccomp)";
+  else if (status_number(pid, "TracerPid", 10)) found = "it is being debugged";
+  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) found = "it has namespaces of its own";
+  return 0;
+}
+
+static int is_mpi_launcher(pid_t pid) {
+  char name[32];
+  read_about(pid, "comm", name, sizeof name);
+  return starts_with(name, "mpirun") || starts_with(name, "mpiexec") || starts_with(name, "orterun") || starts_with(name, "prterun");
+}
+
+static bool has_used_semaphores(int id, int count) {
+  for (int i = 0; i < count; i++)
+    if (semctl(id, i, GETPID) > 0) return true;
+  return false;
+}
+
+/* The tables record which processes last used an object. A process outside the job's PID namespace appears as 0. */
+static bool uses_system_v(const char *table, const char *columns) {
+  char line[512];
+  bool is_used = false;
+  FILE *file = fopen(format("/proc/sysvipc/%s", table), "re");
+  while (file && !is_used && fgets(line, sizeof line, file)) {
+    int first, second;
+    if (sscanf(line, columns, &first, &second) == 2) is_used = strcmp(table, "sem") == 0 ? has_used_semaphores(first, second) : first || second;
+  }
+  if (file) fclose(file);
+  return is_used;
+}
+
+const char *lasting_obstacle(const struct snapshot *snapshot) {
+  if (snapshot->unreadable) return "it lets nobody look at it (not dumpable)";
+  found = NULL;
+  EACH(descriptor, snapshot->descriptors) {
+    if (!found) found = descriptor_obstacle(descriptor);
+  }
+  each_process(check_process);
+  if (!found && has_unmovable_connection(snapshot)) found = NETWORK;
+  if (!found && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) found = SYSTEM_V_MEMORY;
+  const char *channel = found == TERMINAL ? "pseudo-terminals" : found == NETWORK ? "TCP" : found == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
+  if (channel && each_process(is_mpi_launcher)) return format("the processes of mpirun communicate through %s, which cannot be checkpointed", channel);
+  if (!found && uses_system_v("sem", "%*d %d %*o %d")) found = "the job uses System V semaphores, which stay on this machine";
+  if (!found && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) found = "the job uses a System V message queue, which stays on this machine";
+  return found;
+}
+
+/* ---- obstacles that may be gone a moment later ---- */
+
+static bool has_both_ends(const struct descriptor *fifo) {
+  bool reads = false, writes = false;
+  EACH(other, job->descriptors) {
+    if (other->file.st_dev != fifo->file.st_dev || other->file.st_ino != fifo->file.st_ino) continue;
+    reads |= (other->flags & O_ACCMODE) != O_WRONLY;
+    writes |= (other->flags & O_ACCMODE) != O_RDONLY;
+  }
+  return reads && writes;
+}
+
+/* Only files in the job's private directories are out of reach of other programs. */
+static const char *transient_descriptor_obstacle(const struct descriptor *descriptor) {
+  const char *path = descriptor->path;
+  if (*path != '/' || starts_with(path, "/memfd:")) return NULL;
+  bool is_private = is_below(path, SHARED);
+  if (descriptor->holds_lock && !is_private && !descriptor->is_deleted)
+    return format("the job holds a lock on %s, which another program could take while the job is not running", path);
+  if (S_ISFIFO(descriptor->file.st_mode) && !is_private && !descriptor->is_deleted && !has_both_ends(descriptor))
+    return format("the job uses the named pipe %s, whose other end is outside the job", path);
+  if (S_ISDIR(descriptor->file.st_mode) && is_private && descriptor->position != 0)
+    return format("the job is reading the directory %s, and a copy would list its files in another order", path);
+  return NULL;
+}
+
+/* When the owner of a robust mutex is killed, the kernel marks the mutex in its file as abandoned. */
+static const struct mapping *exposed_mapping_at(pid_t pid, uint64_t address) {
+  EACH(mapping, job->mappings) {
+    if (mapping->pid != pid || address < mapping->from || address >= mapping->to) continue;
+    bool is_copied_before_kill = is_below(mapping->path, SHARED) && !is_below(mapping->path, TRAVELS);
+    return mapping->is_shared && *mapping->path == '/' && !mapping->is_deleted && !is_copied_before_kill ? mapping : NULL;
+  }
+  return NULL;
+}
+
+static int check_robust_mutexes(pid_t thread) {
+  uint64_t head = 0, entry;
+  size_t size;
+  if (found || syscall(SYS_get_robust_list, thread, &head, &size) < 0 || !head) return 0;
+  entry = head;
+  /* The lowest bit of a link marks a priority-inheriting mutex. */
+  for (int i = 0; i < ROBUST_LIST_LIMIT && read_memory(thread, entry & ~1ul, &entry, sizeof entry) && (entry & ~1ul) != head; i++) {
+    const struct mapping *mapping = exposed_mapping_at((pid_t)status_number(thread, "Tgid", 10), entry);
+    if (!mapping) continue;
+    found = format("the job holds a robust mutex in %s, which a migration would release", mapping->path);
+    break;
+  }
+  return 0;
+}
+
+const char *transient_obstacle(const struct snapshot *snapshot) {
+  job = snapshot;
+  found = deleted_files_obstacle(snapshot);
+  EACH(descriptor, snapshot->descriptors) {
+    if (!found) found = transient_descriptor_obstacle(descriptor);
+  }
+  each_thread(check_robust_mutexes);
+  job = NULL;
+  return found;
+}

@@ -1,0 +1,40 @@
+/* Executes system calls inside a stopped thread of the job, with ptrace. x86-64 only. */
+#ifndef MOSEY_LIVE_REMOTE_H
+#define MOSEY_LIVE_REMOTE_H
+
+#include "util.h"
+
+#include <sys/user.h>
+
+struct remote {
+  pid_t thread;
+  struct user_regs_struct registers; /* restored by remote_end */
+  uint64_t signal_mask;              /* restored by remote_end */
+  uint64_t syscall_instruction;
+  uint64_t scratch; /* a page for arguments, mapped on first use */
+};
+
+/* Attaches to a stopped thread. After PTRACE_DETACH the thread stops again by itself. */
+bool attach(pid_t thread, long options);
+void detach(pid_t thread);
+
+bool read_memory(pid_t thread, uint64_t address, void *to, size_t size);
+bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size);
+
+bool remote_begin(struct remote *remote, pid_t thread);
+/* Returns the call's result, or a negative errno. Missing arguments are zero. */
+#define REMOTE_CALL(remote, number, ...) remote_call(remote, number, (long[6]){__VA_ARGS__})
+long remote_call(struct remote *remote, long number, const long arguments[6]);
+/* Copies up to a page into the thread and returns its address there, or 0. Each call replaces the previous data. */
+long remote_argument(struct remote *remote, const void *data, size_t size);
+long remote_open(struct remote *remote, const char *path, int flags);
+void remote_end(struct remote *remote);
+
+/*
+ * Waits for a "criu restore" that has stopped itself before exec, and returns its wait status. CRIU recreates an orphan
+ * below a helper that exits before the guard is a subreaper again, so the orphan would be missing from later images.
+ * This makes the guard a subreaper as soon as CRIU forks it.
+ */
+int watch_restore(pid_t criu);
+
+#endif

@@ -1,0 +1,141 @@
+#define _GNU_SOURCE
+#include "snapshot.h"
+
+#include "live.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+static struct snapshot *filling;
+
+static bool strip_deleted(char *path) {
+  static const char suffix[] = " (deleted)";
+  size_t size = strlen(path), suffix_size = sizeof suffix - 1;
+  struct stat file;
+  if (size < suffix_size || strcmp(path + size - suffix_size, suffix) != 0 || lstat(path, &file) == 0) return false;
+  path[size - suffix_size] = 0;
+  return true;
+}
+
+static void add_descriptor(pid_t pid, int directory, const char *name) {
+  char path[PATH_MAX], info[1024];
+  struct stat file;
+  ssize_t size = readlinkat(directory, name, path, sizeof path - 1);
+  if (size <= 0 || fstatat(directory, name, &file, 0) < 0) return;
+  path[size] = 0;
+  read_about(pid, format("fdinfo/%s", name), info, sizeof info);
+  long long position = 0;
+  unsigned flags = 0;
+  sscanf(info, "pos: %lld flags: %o", &position, &flags);
+  const char *in_flight = strstr(info, "\nscm_fds:");
+  bool is_deleted = strip_deleted(path);
+  *APPEND(filling->descriptors) = (struct descriptor){
+      .pid = pid,
+      .fd = atoi(name),
+      .path = duplicate(path),
+      .is_deleted = is_deleted,
+      .file = file,
+      .flags = (int)flags,
+      .position = position,
+      .holds_lock = strstr(info, "\nlock:"),
+      .has_descriptors_in_flight = in_flight && atoi(in_flight + strlen("\nscm_fds:")) > 0,
+  };
+}
+
+/* Parses the line that starts an entry of maps or smaps. The path points into the line. */
+static bool parse_mapping(char *line, struct mapping *mapping) {
+  char mode[5];
+  unsigned major, minor;
+  int path_at = 0;
+  if (sscanf(line, "%lx-%lx %4s %lx %x:%x %lu %n", &mapping->from, &mapping->to, mode, &mapping->offset, &major, &minor, &mapping->inode,
+             &path_at) < 7)
+    return false;
+  mapping->protection = (mode[0] == 'r' ? PROT_READ : 0) | (mode[1] == 'w' ? PROT_WRITE : 0) | (mode[2] == 'x' ? PROT_EXEC : 0);
+  mapping->is_shared = mode[3] == 's';
+  mapping->device = makedev(major, minor);
+  mapping->path = line + path_at;
+  mapping->path[strcspn(mapping->path, "\n")] = 0;
+  return true;
+}
+
+static void add_mappings(pid_t pid) {
+  char *line = NULL;
+  size_t capacity = 0;
+  struct mapping *last = NULL;
+  FILE *maps = fopen(format("/proc/%d/smaps", pid), "re");
+  while (maps && getline(&line, &capacity, maps) > 0) {
+    struct mapping mapping = {.pid = pid};
+    bool is_detail = *line >= 'A' && *line <= 'Z';
+    if (!is_detail && parse_mapping(line, &mapping)) {
+      mapping.is_deleted = strip_deleted(mapping.path);
+      mapping.path = duplicate(mapping.path);
+      last = APPEND(filling->mappings);
+      *last = mapping;
+    } else if (last && (starts_with(line, "Anonymous:") || starts_with(line, "Swap:"))) {
+      last->has_private_pages |= atol(strchr(line, ':') + 1) > 0;
+    } else if (last && starts_with(line, "VmFlags:")) {
+      last->may_write = strstr(line, " mw");
+      last->wipes_on_fork = strstr(line, " wf");
+    }
+  }
+  if (maps) fclose(maps);
+  free(line);
+}
+
+static int add_process(pid_t pid) {
+  if (state_of(pid) == 'Z') return 0;
+  DIR *descriptors = opendir(format("/proc/%d/fd", pid));
+  if (!descriptors) {
+    filling->unreadable = pid;
+    return 0;
+  }
+  for (struct dirent *entry; (entry = readdir(descriptors));)
+    if (*entry->d_name != '.') add_descriptor(pid, dirfd(descriptors), entry->d_name);
+  closedir(descriptors);
+  add_mappings(pid);
+  return 0;
+}
+
+void snapshot_take(struct snapshot *snapshot) {
+  snapshot_free(snapshot);
+  filling = snapshot;
+  each_process(add_process);
+  filling = NULL;
+}
+
+void snapshot_free(struct snapshot *snapshot) {
+  EACH(descriptor, snapshot->descriptors) free(descriptor->path);
+  EACH(mapping, snapshot->mappings) free(mapping->path);
+  CLEAR(snapshot->descriptors);
+  CLEAR(snapshot->mappings);
+  snapshot->unreadable = 0;
+}
+
+const char *descriptor_link(const struct descriptor *descriptor) { return format("/proc/%d/fd/%d", descriptor->pid, descriptor->fd); }
+
+int borrow_descriptor(pid_t pid, int fd) {
+  int process = (int)syscall(SYS_pidfd_open, pid, 0);
+  if (process < 0) return -1;
+  int borrowed = (int)syscall(SYS_pidfd_getfd, process, fd, 0);
+  close(process);
+  return borrowed;
+}
+
+uint64_t find_mapping(pid_t pid, const char *path, uint64_t *size) {
+  char *line = NULL;
+  size_t capacity = 0;
+  struct mapping mapping;
+  bool is_found = false;
+  FILE *maps = fopen(format("/proc/%d/maps", pid), "re");
+  while (maps && !is_found && getline(&line, &capacity, maps) > 0) is_found = parse_mapping(line, &mapping) && strcmp(mapping.path, path) == 0;
+  if (maps) fclose(maps);
+  free(line);
+  if (is_found && size) *size = mapping.to - mapping.from;
+  return is_found ? mapping.from : 0;
+}

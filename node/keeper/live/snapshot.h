@@ -1,0 +1,50 @@
+/* The open files and memory mappings of all processes of a stopped job, read from /proc. */
+#ifndef MOSEY_LIVE_SNAPSHOT_H
+#define MOSEY_LIVE_SNAPSHOT_H
+
+#include "util.h"
+
+struct descriptor {
+  pid_t pid;
+  int fd;
+  char *path; /* as /proc shows it, without " (deleted)" */
+  bool is_deleted;
+  struct stat file;
+  int flags;
+  int64_t position;
+  bool holds_lock;
+  bool has_descriptors_in_flight; /* a Unix socket with unreceived SCM_RIGHTS messages */
+};
+
+struct mapping {
+  pid_t pid;
+  uint64_t from, to, offset;
+  int protection;
+  bool is_shared;
+  bool may_write; /* mprotect could make it writable */
+  dev_t device;
+  ino_t inode;
+  char *path; /* "" for anonymous memory; without " (deleted)" */
+  bool is_deleted;
+  bool has_private_pages; /* pages of a private file mapping that differ from the file */
+  bool wipes_on_fork;
+};
+
+struct snapshot {
+  LIST(struct descriptor) descriptors;
+  LIST(struct mapping) mappings; /* grouped by process */
+  pid_t unreadable;              /* a process that hides its descriptors, or 0 */
+};
+
+/* Replaces the contents of the snapshot, which must be zeroed or filled. */
+void snapshot_take(struct snapshot *snapshot);
+void snapshot_free(struct snapshot *snapshot);
+
+/* The path under /proc that opens the descriptor's file, even a deleted one. */
+const char *descriptor_link(const struct descriptor *descriptor);
+/* Returns a duplicate of another process's descriptor, or -1. */
+int borrow_descriptor(pid_t pid, int fd);
+/* Returns the start of the first mapping with this path in a process, or 0. */
+uint64_t find_mapping(pid_t pid, const char *path, uint64_t *size);
+
+#endif

@@ -1,0 +1,71 @@
+#define _GNU_SOURCE
+#include "util.h"
+
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void *checked(void *memory) {
+  if (!memory) abort();
+  return memory;
+}
+
+/* The capacity is implicit: the array doubles whenever its count reaches a power of two. */
+void *grow(void *items, size_t count, size_t item_size) {
+  if ((count & (count - 1)) == 0) items = checked(realloc(items, (count ? 2 * count : 1) * item_size));
+  memset((char *)items + count * item_size, 0, item_size);
+  return items;
+}
+
+void *allocate(size_t size) { return checked(calloc(1, size ? size : 1)); }
+
+char *duplicate(const char *text) { return checked(strdup(text)); }
+
+const char *format(const char *pattern, ...) {
+  static char texts[16][PATH_MAX + 256];
+  static unsigned next;
+  char *text = texts[next++ % LENGTH(texts)];
+  va_list arguments;
+  va_start(arguments, pattern);
+  vsnprintf(text, sizeof *texts, pattern, arguments);
+  va_end(arguments);
+  return text;
+}
+
+bool starts_with(const char *text, const char *prefix) { return strncmp(text, prefix, strlen(prefix)) == 0; }
+
+bool is_below(const char *path, const char *directory) {
+  size_t size = strlen(directory);
+  return strncmp(path, directory, size) == 0 && (path[size] == 0 || path[size] == '/');
+}
+
+int64_t nanos(struct timespec time) {
+  /* Saturates: some programs wait "forever" with the largest possible number of seconds. */
+  if (time.tv_sec >= INT64_MAX / NANOS_PER_SECOND) return INT64_MAX;
+  if (time.tv_sec <= INT64_MIN / NANOS_PER_SECOND) return INT64_MIN;
+  return time.tv_sec * NANOS_PER_SECOND + time.tv_nsec;
+}
+
+void write_word(FILE *file, const char *bytes, size_t size) {
+  fputs(size ? " " : " %", file);
+  for (size_t i = 0; i < size; i++) {
+    unsigned char byte = (unsigned char)bytes[i];
+    if (byte <= ' ' || byte == '%') fprintf(file, "%%%02x", byte);
+    else fputc(byte, file);
+  }
+}
+
+size_t decode_word(char *word) {
+  size_t size = 0;
+  for (char *at = word; *at; at++) {
+    if (*at != '%') {
+      word[size++] = *at;
+    } else if (at[1] && at[2]) {
+      word[size++] = (char)strtol((char[]){at[1], at[2], 0}, NULL, 16);
+      at += 2;
+    }
+  }
+  word[size] = 0;
+  return size;
+}

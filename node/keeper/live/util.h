@@ -1,0 +1,58 @@
+/* Small helpers for mosd-live: growable arrays, text in image files, and messages. */
+#ifndef MOSEY_LIVE_UTIL_H
+#define MOSEY_LIVE_UTIL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/types.h>
+#include <time.h>
+
+/* Headers older than Linux 5.9 lack these numbers. */
+#ifndef SYS_pidfd_open
+#define SYS_pidfd_open 434
+#endif
+#ifndef SYS_close_range
+#define SYS_close_range 436
+#endif
+#ifndef SYS_pidfd_getfd
+#define SYS_pidfd_getfd 438
+#endif
+#ifndef SYS_epoll_pwait2
+#define SYS_epoll_pwait2 441
+#endif
+
+enum { PAGE = 4096, NANOS_PER_SECOND = 1000000000, NANOS_PER_MILLI = 1000000 };
+
+#define LENGTH(array) (sizeof(array) / sizeof *(array))
+#define LIST(type) \
+  struct {         \
+    type *items;   \
+    size_t count;  \
+  }
+/* Appends a zeroed item to a LIST and evaluates to its address. */
+#define APPEND(list) ((list).items = grow((list).items, (list).count, sizeof *(list).items), &(list).items[(list).count++])
+#define CLEAR(list) (free((list).items), (list).items = NULL, (list).count = 0)
+#define EACH(item, list) for (__typeof__(&*(list).items) item = (list).items; item && item < (list).items + (list).count; item++)
+
+/* The allocating functions end the process when memory runs out, like the kernel's OOM killer would. */
+void *grow(void *items, size_t count, size_t item_size);
+void *allocate(size_t size);
+char *duplicate(const char *text);
+
+/* Formats a message or a path. The result stays valid for the next 15 calls. */
+const char *format(const char *pattern, ...) __attribute__((format(printf, 1, 2)));
+
+bool starts_with(const char *text, const char *prefix);
+/* Whether the path is the directory or lies below it. */
+bool is_below(const char *path, const char *directory);
+int64_t nanos(struct timespec time);
+
+/* Writes a space and then the bytes as one word: spaces, control characters and '%' become %XX. */
+void write_word(FILE *file, const char *bytes, size_t size);
+/* Decodes such a word in place and returns its size. */
+size_t decode_word(char *word);
+
+#endif

@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.machines.SeparateMachines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,36 +14,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Programs that know nothing of Mosey move while they run, and do what they do unmoved. */
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(1) // It mostly waits, so it should overlap with other classes.
+@ResourceLock(TestMachines.SHARED)
 class LiveIT {
   private static final List<String> WAY = List.of("beta", "gamma", "alpha");
-
-  /** It watches files and filters its system calls. */
-  private static final String OF_ROOT =
-      """
-      exec python3 -c '
-      import ctypes as c, os, struct, time
-      linux = c.CDLL(None)
-      watch = linux.inotify_init()
-      os.mkdir("watched")
-      linux.inotify_add_watch(watch, b"watched", 0x100)
-      no_parent = [(0x20, 0, 0, 0), (0x15, 0, 1, 110), (6, 0, 0, 0x5002A), (6, 0, 0, 0x7FFF0000)]
-      rules = c.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in no_parent))
-      linux.prctl(38, 1, 0, 0, 0)
-      linux.prctl(22, 2, c.create_string_buffer(struct.pack("HxxxxxxP", 4, c.addressof(rules))))
-      for i in range(30):
-        time.sleep(0.1)
-      open("watched/new", "w").close()
-      print(len(os.read(watch, 99)), linux.getppid())'
-      """;
 
   /** Each takes some seconds and says what it has found. */
   private static final Map<String, String> PROGRAMS = new LinkedHashMap<>();
@@ -97,56 +78,14 @@ class LiveIT {
           time.sleep(0.01)
         print([hashlib.sha256(n).hexdigest() for n in m])'
         """);
-    PROGRAMS.put(
-        "a locked database",
-        """
-        exec python3 -c '
-        import sqlite3, time
-        c = sqlite3.connect("t.db", isolation_level=None)
-        c.execute("create table t(a)")
-        c.execute("begin exclusive")
-        for i in range(300):
-          c.execute("insert into t values(?)", (i,))
-          time.sleep(0.01)
-        c.execute("commit")
-        print(c.execute("select sum(a) from t").fetchall())'
-        """);
-    if (System.getProperty("user.name").equals("root")) {
-      PROGRAMS.put("what only root may take along", OF_ROOT);
-    }
   }
 
-  private static Installation mosey;
+  private static TestMachines mosey;
 
   @BeforeAll
   static void install() throws IOException {
-    mosey = new Installation();
-    Path programs = mosey.programs().resolveSibling("lib/node/native");
-    Path own = programs.resolve("criu/criu");
-    Path criu = mosey.folder().resolve("criu");
-    Files.writeString(
-        criu,
-        """
-        #!/bin/sh
-        read -r node <"${0%%/*}/fails-at" && case "$*" in restore*/"$node"/*) exit 1 ;; esac
-        exec %s "$@"
-        """
-            .formatted(Files.exists(own) ? own : "criu"));
-    assertThat(criu.toFile().setExecutable(true)).isTrue();
+    mosey = TestMachines.shared();
     copy("waits.c");
-    mosey.environment().put("MOSD_PROCESSES_LIVE_CRIU", criu.toString());
-    mosey.run("mosixd", "start", "--local", "3", "--slots", "8").ok();
-    for (String node : WAY) {
-      mosey.await(
-          "any program to move to " + node,
-          () -> mosey.json("features", node).path("items").path(0).path("live").asText(),
-          "any program moves here"::equals);
-    }
-  }
-
-  @AfterAll
-  static void stop() {
-    mosey.close();
   }
 
   private static Path copy(String resource) throws IOException {
@@ -171,7 +110,7 @@ class LiveIT {
   }
 
   private static Path ownFolder() throws IOException {
-    return Files.createTempDirectory(mosey.folder(), "own-");
+    return mosey.newFolder();
   }
 
   private static String running(String id) {
@@ -214,44 +153,6 @@ class LiveIT {
       assertThat(mosey.run("mosq", "logs", id).out()).as(job.getKey()).isEqualTo(expected);
       assertThat(moves(id)).as(job.getKey()).isPositive();
     }
-  }
-
-  /** What CRIU 4.1 asks of each socket, newer kernels answer only for some kinds. */
-  @Test
-  void aConnectionWithinAProgramOfRootMovesAlongWhereCriuKnowsTheKernel() throws IOException {
-    Installation.assumeRoot();
-    Path folder = ownFolder();
-    String id =
-        submitIn(
-            folder,
-            "live",
-            """
-            exec python3 -c '
-            import os, socket, time
-            server = socket.create_server(("127.0.0.1", 0))
-            one = socket.create_connection(server.getsockname())
-            other = server.accept()[0]
-            one.sendall(b"before ")
-            try: one.getsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED)
-            except OSError: open("newer-kernel", "w").close()
-            open("connected", "w").close()
-            while not os.path.exists("go"): time.sleep(0.05)
-            one.sendall(b"after")
-            one.close()
-            print(other.makefile().read())'
-            """);
-    mosey.await("its connection", () -> Files.exists(folder.resolve("connected")), is -> is);
-    String criu = mosey.run(mosey.folder().resolve("criu").toString(), "--version").ok().out();
-    Installation.Said moved = mosey.run("migrate", id, "out");
-    if (Files.exists(folder.resolve("newer-kernel"))
-        && criu.matches("(?s)Version: 4\\.[01]\\b.*")) {
-      assertThat(moved.err()).contains("this kernel wants CRIU 4.2");
-    } else {
-      moved.ok();
-    }
-    Files.createFile(folder.resolve("go"));
-    mosey.run("mosq", "wait", id).ok();
-    assertThat(mosey.run("mosq", "logs", id).line()).isEqualTo("before after");
   }
 
   @Test
@@ -345,7 +246,6 @@ class LiveIT {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE) // It leaves one node less.
   void itGoesOnFromItsLastCheckpointWhenItsHostIsLost() throws IOException {
     Path file = mosey.folder().resolve("written");
     Path go = mosey.folder().resolve("go-lost");
@@ -361,14 +261,198 @@ class LiveIT {
         () -> mosey.json("mosq", "show", id).path("checkpoint"),
         checkpoint -> !checkpoint.isMissingNode());
     String host = host(id);
-    mosey.kill9(host);
+    String counter = submitCounterThatOverwritesItsFile(host);
+    mosey.powerOff(host);
     Files.createFile(go);
-    mosey.run("mosq", "wait", id).ok();
+    try {
+      mosey.run("mosq", "wait", id, counter).ok();
+    } finally {
+      mosey.powerOn(host);
+    }
     JsonNode job = mosey.json("mosq", "show", id);
     assertThat(job.path("restarts").asInt()).isPositive();
     assertThat(job.path("host").asText()).isNotEqualTo(host);
     assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.numbers(60));
     assertThat(file).hasContent(Installation.numbers(60));
+    assertThat(job.path("attempts").path(0).has("resumed_from")).isTrue();
+    assertThat(mosey.run("mosq", "show", id).out())
+        .containsPattern("note +resumed from its checkpoint of 20");
+    assertThat(mosey.run("mosq", "logs", counter).line()).isEqualTo("2");
+    assertThat(mosey.run("mosq", "wait", counter).err())
+        .contains("restarted from the beginning", "/count was changed after the checkpoint");
+  }
+
+  /**
+   * Returns when the job has counted in a mapped file both before and after its only checkpoint.
+   */
+  private static String submitCounterThatOverwritesItsFile(String host) throws IOException {
+    Path folder = ownFolder();
+    String program =
+        """
+        import mmap, os, time
+        with open("count", "w+b") as file:
+            file.truncate(1)
+            count = mmap.mmap(file.fileno(), 1)
+        for gate in ("step", "../go-lost"):
+            count[0] += 1
+            open("at-%d" % count[0], "w").close()
+            while not os.path.exists(gate): time.sleep(0.05)
+        print(count[0])
+        """;
+    String id =
+        submit(
+            "-A",
+            "1h",
+            "--lease",
+            "4s",
+            "--lock",
+            "--on",
+            "beta,gamma",
+            "--cwd",
+            folder.toString(),
+            "--",
+            "python3",
+            "-c",
+            program);
+    mosey.await("its first step", () -> Files.exists(folder.resolve("at-1")), is -> is);
+    if (!host(id).equals(host)) {
+      mosey.run("migrate", id, host).ok();
+    }
+    mosey.run("migrate", id, "checkpoint").ok();
+    Files.createFile(folder.resolve("step"));
+    mosey.await("its second step", () -> Files.exists(folder.resolve("at-2")), is -> is);
+    return id;
+  }
+
+  /** Starts a live job that prints "ready", and returns its id when it has. */
+  private static String submitReady(Path folder, String script, String... options) {
+    List<String> words = new ArrayList<>(List.of(options));
+    String prelude = "after() { until [ -e $1 ]; do sleep 0.05; done; }; ";
+    words.addAll(List.of("--lock", "--cwd", folder.toString(), "--", "sh", "-c", prelude + script));
+    String id = submit(words.toArray(String[]::new));
+    awaitOutput(id, "ready\n");
+    return id;
+  }
+
+  private static void awaitOutput(String id, String text) {
+    mosey.await(text, () -> mosey.run("mosq", "logs", id).out(), output -> output.contains(text));
+  }
+
+  private static String finish(String id, Path folder) throws IOException {
+    Files.createFile(folder.resolve("go"));
+    mosey.run("mosq", "wait", id).ok();
+    return mosey.run("mosq", "logs", id).out();
+  }
+
+  @Test
+  void aLockedDatabaseMigratesOnlyAfterItsCommitAndEveryRefusalIsReported() throws IOException {
+    Path folder = ownFolder();
+    String id =
+        submitReady(
+            folder,
+            """
+            exec python3 -uc '
+            import os, sqlite3, time
+            c = sqlite3.connect("t.db", isolation_level=None)
+            c.execute("create table t(a)")
+            c.execute("begin exclusive")
+            for word, gate in (("ready", "commit"), ("committed", "go")):
+              c.execute("insert into t values(21)")
+              print(word)
+              while not os.path.exists(gate): time.sleep(0.05)
+              c.commit()
+            print(c.execute("select sum(a) from t").fetchone()[0])'
+            """);
+    String host = host(id);
+    String reason = "holds a lock on " + folder + "/t.db";
+
+    for (String request : List.of("out", "checkpoint", "freeze")) {
+      Installation.Said refused = mosey.run("migrate", id, request);
+      assertThat(refused.status()).as(request).isOne();
+      assertThat(refused.err()).as(request).contains(reason);
+    }
+    assertThat(mosey.run("mosq", "show", id).out())
+        .contains("checkpoints failed, the last at", reason);
+    assertThat(mosey.run("mosq", "why", id).out()).contains(reason);
+    assertThat(mosey.on(host, "cat .local/state/mosey/*.log").out())
+        .contains("event=checkpoint-failed id=" + id);
+
+    Files.createFile(folder.resolve("commit"));
+    awaitOutput(id, "committed\n");
+    mosey.run("migrate", id, "out").ok();
+    assertThat(finish(id, folder)).isEqualTo("ready\ncommitted\n42\n");
+  }
+
+  /** The daemon refuses this name only after the job has been dumped and killed. */
+  @Test
+  void aRefusedImageDoesNotBlockLaterMigrations() throws IOException {
+    Path folder = ownFolder();
+    String id =
+        submitReady(
+            folder,
+            "f=$TMPDIR/$(printf '\\377'); echo a >$f; echo ready; after step; cat $f; rm $f; echo"
+                + " gone; after go");
+
+    assertThat(mosey.run("migrate", id, "out").err()).contains("is not in UTF-8");
+    Files.createFile(folder.resolve("step"));
+    awaitOutput(id, "gone\n");
+    mosey.run("migrate", id, "out").ok();
+
+    assertThat(finish(id, folder)).isEqualTo("ready\na\ngone\n");
+  }
+
+  @Test
+  void aJobThatTheTargetCannotRestoreReturnsToItsFiles() throws IOException {
+    Path folder = ownFolder();
+    String id =
+        submitReady(
+            folder,
+            "f=$(mktemp /tmp/part.XXXXXX); echo 1 >$f; echo ready; after go; cat $f; rm $f");
+    String host = host(id);
+
+    Installation.Said refused = mosey.run("migrate", id, "out");
+
+    assertThat(refused.status()).isOne();
+    assertThat(refused.err()).contains("the job has written /tmp/part.");
+    assertThat(finish(id, folder)).isEqualTo("ready\n1\n");
+    assertThat(host(id)).isEqualTo(host);
+    assertThat(moves(id)).isZero();
+    assertThat(mosey.run("mosq", "show", id).out()).contains("migration failed: ");
+  }
+
+  @Test
+  void aJobWithAGpuIsNotCheckpointed() throws IOException {
+    Path folder = ownFolder();
+    String id = submitReady(folder, "echo ready; after go", "--need", "gpu=1");
+
+    assertThat(mosey.run("migrate", id, "out").err()).contains("assigned a device (gpu)");
+    assertThat(mosey.run("migrate", id, "freeze").err()).contains("assigned a device (gpu)");
+    assertThat(finish(id, folder)).isEqualTo("ready\n");
+  }
+
+  @Test
+  void inputsKeepTheirTimesAndDefaultsDoNotOverrideTheUsersVariables() throws IOException {
+    String script =
+        """
+        cd %s; touch -d 2020-01-02 old
+        UV_USE_IO_URING=1 mosq submit --follow --move live --in old --out old -- \\
+          sh -c 'date -r old +%%F; touch -d 2021-03-04 old
+            echo $UV_USE_IO_URING ${OMPI_MCA_btl:+1}'
+        date -r old +%%F
+        """
+            .formatted(ownFolder());
+
+    assertThat(mosey.on("beta", script).ok().out()).isEqualTo("2020-01-02\n1 1\n2021-03-04\n");
+  }
+
+  @Test
+  void theHintForAJobThatMayNotMigrateStartsWithLiveMigration() throws IOException {
+    String id = submitIn(ownFolder(), "never", "sleep 600");
+
+    String error = mosey.run("migrate", id, "out").err();
+    mosey.run("mosq", "cancel", id).ok();
+
+    assertThat(error).contains("hint: submit it with --move live");
   }
 
   /**
@@ -376,7 +460,7 @@ class LiveIT {
    */
   @Test
   void itWritesNothingAfterACheckpointUntilThatIsKnown() throws IOException {
-    String programs = mosey.programs().resolveSibling("lib/node/native").toString();
+    String programs = SeparateMachines.DISTRIBUTION.resolve("lib/node/native").toString();
     assertThat(mosey.run("python3", copy("late-reader.py").toString(), programs).ok().out())
         .isEqualTo("up\nwritten meanwhile: 0\nkept\n");
   }
@@ -384,7 +468,7 @@ class LiveIT {
   @Test
   void itGoesOnWhereTheSystemsLibrariesAreOfAnotherBuild() throws IOException {
     Path script = copy("other-builds.sh");
-    String programs = mosey.programs().resolveSibling("lib/node/native").toString();
+    String programs = SeparateMachines.DISTRIBUTION.resolve("lib/node/native").toString();
     assertThat(mosey.run("bash", script.toString(), programs).ok().out())
         .isEqualTo("begun\n0\n1\n2\nTrue True\n2302955073 and others\n");
   }

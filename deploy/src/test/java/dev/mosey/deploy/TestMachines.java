@@ -24,12 +24,10 @@ final class TestMachines implements AutoCloseable {
 
   static final List<String> NODES = List.of("alpha", "beta", "gamma");
 
-  /** Fails a restore on the node that is named in the file {@code fails-at} beside it. */
-  private static final String CRIU =
+  private static final String CONFIG =
       """
-      #!/bin/sh
-      read -r node <"${0%%/*}/fails-at" && [ "$1 pc-$node" = "restore $(hostname)" ] && exit 1
-      exec %s "$@"
+      mosd.resource.gpu.devices = [GPU-0]
+      mosd.home.sweep-after = 1m
       """;
 
   private static TestMachines shared;
@@ -45,6 +43,9 @@ final class TestMachines implements AutoCloseable {
               outside.folder().resolve("machines"), outside.programs().getParent(), NODES);
       folder = machines.share(outside.folder().resolve("shared"));
       outside.environment().put("MOSD_PROCESSES_LIVE_CRIU", criuWrapper().toString());
+      outside
+          .environment()
+          .put("MOSD_CONFIG", Files.writeString(folder.resolve("mosd.conf"), CONFIG).toString());
       start();
     } catch (IOException e) {
       close();
@@ -64,11 +65,19 @@ final class TestMachines implements AutoCloseable {
     return shared;
   }
 
+  /** Writes a CRIU that fails a restore on the node named in the file {@code fails-at}. */
   private Path criuWrapper() throws IOException {
     String bundled = "lib/node/native/criu/criu";
     boolean isBundled = Files.exists(outside.programs().resolveSibling(bundled));
     String criu = isBundled ? SeparateMachines.DISTRIBUTION.resolve(bundled).toString() : "criu";
-    Path wrapper = Files.writeString(folder.resolve("criu"), CRIU.formatted(criu));
+    String script =
+        """
+        #!/bin/sh
+        read -r node <"${0%%/*}/fails-at" && [ "$1 pc-$node" = "restore $(hostname)" ] && exit 1
+        exec %s "$@"
+        """
+            .formatted(criu);
+    Path wrapper = Files.writeString(folder.resolve("criu"), script);
     return Files.setAttribute(wrapper, "unix:mode", 0755);
   }
 
@@ -77,7 +86,7 @@ final class TestMachines implements AutoCloseable {
     ProcessBuilder builder = new ProcessBuilder();
     builder.environment().putAll(outside.environment());
     List<Integer> ports = IntStream.range(first, first + 2 * NODES.size()).boxed().toList();
-    MachineNodes.start(machines, builder, ports, "--slots", "8", "--resource", "gpu=1");
+    MachineNodes.start(machines, builder, ports, "--slots", "8");
     NODES.forEach(this::awaitReady);
   }
 

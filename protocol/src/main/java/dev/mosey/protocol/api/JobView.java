@@ -41,8 +41,8 @@ import java.util.Map;
  * @param progress what the program says of itself
  * @param cwd working directory
  * @param className the class of a java program
- * @param note what went wrong after its end, in one line: its output could not be copied, nobody
- *     could be told
+ * @param note what its user should know, in one line: a checkpoint failed, it repeated work after
+ *     the loss of a host, its output could not be copied, or nobody could be told
  * @param frozen by whom it was frozen: {@code hand}, {@code load}, {@code memory} or {@code owner}
  * @param checkpoint the newest of it that is kept at its home
  * @param where labels that a node must bear to run it
@@ -133,10 +133,23 @@ public record JobView(
    * @param started when it was placed
    * @param ended when its home knew that it did not run any more
    * @param reason why it went back to the queue, in one line
+   * @param resumedFrom when the checkpoint was taken from which the next attempt resumed
+   * @param restarted true if the next attempt started from the beginning
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Attempt(
-      String host, int incarnation, Instant started, Instant ended, String reason) {}
+      String host,
+      int incarnation,
+      Instant started,
+      Instant ended,
+      String reason,
+      Instant resumedFrom,
+      Boolean restarted) {
+    /** Creates an attempt whose successor has not started. */
+    public Attempt(String host, int incarnation, Instant started, Instant ended, String reason) {
+      this(host, incarnation, started, ended, reason, null, null);
+    }
+  }
 
   /** The same with what is left to be done for it after its end, and what went wrong with that. */
   public JobView left(String line, Blob kept, String untold) {

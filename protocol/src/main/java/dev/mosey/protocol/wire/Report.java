@@ -1,6 +1,7 @@
 package dev.mosey.protocol.wire;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.BooksId;
@@ -82,6 +83,7 @@ public record Report(
    * @param progress what the body says of itself, at most 200 characters, or null
    * @param wroteAtMillis when its output last grew here, epoch milliseconds by the host's clock; 0
    *     = it has written nothing
+   * @param checkpointFailure the last failed checkpoint of this incarnation, or null
    */
   public record Guest(
       ProcessId id,
@@ -90,7 +92,26 @@ public record Report(
       long cpuMillis,
       long rssBytes,
       String progress,
-      long wroteAtMillis) {
+      long wroteAtMillis,
+      @JsonInclude(JsonInclude.Include.NON_NULL) CheckpointFailure checkpointFailure) {
+    /** Creates a guest without failed checkpoints. */
+    public Guest(
+        ProcessId id,
+        int incarnation,
+        GuestState state,
+        long cpuMillis,
+        long rssBytes,
+        String progress,
+        long wroteAtMillis) {
+      this(id, incarnation, state, cpuMillis, rssBytes, progress, wroteAtMillis, null);
+    }
+
+    /** Returns a copy in another state. */
+    public Guest in(GuestState other) {
+      return new Guest(
+          id, incarnation, other, cpuMillis, rssBytes, progress, wroteAtMillis, checkpointFailure);
+    }
+
     /** One that has written nothing. */
     public Guest(
         ProcessId id,
@@ -107,6 +128,15 @@ public record Report(
       return new Guest(id, incarnation, state, 0, 0, null);
     }
   }
+
+  /**
+   * A checkpoint that could not be taken, whether periodic or for a migration or freeze.
+   *
+   * @param count how many checkpoints of the incarnation have failed, including this one
+   * @param atMillis epoch milliseconds by the host's clock
+   * @param why the reason, in one line
+   */
+  public record CheckpointFailure(int count, long atMillis, String why) {}
 
   /** What a host does with an incarnation. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "s")
@@ -245,6 +275,10 @@ public record Report(
     NO_SPACE,
     /** It has no such user, or runs none of that user's jobs: that holds for all of them. */
     NO_USER,
+    /** The host has the image, but could not restore it. Another host may succeed. */
+    RESTORE_FAILED,
+    /** The task has changed a file since the image was taken, so no host can restore it. */
+    IMAGE_STALE,
     /** A code that this version does not know: treated as {@link #BLOCKED}. */
     @JsonEnumDefaultValue
     UNKNOWN

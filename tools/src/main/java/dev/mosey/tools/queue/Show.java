@@ -57,7 +57,7 @@ final class Show {
         run,
         "reason",
         Objects.equals(reason, json.get("exit").text("why")) ? null : run.local(reason));
-    line(run, "note", job.note());
+    line(run, "note", run.local(job.note()));
     line(run, "notify", json.text("notify"));
     line(run, "after", String.join(", ", json.texts("after")));
     line(run, "tasks", tasks(json));
@@ -139,9 +139,16 @@ final class Show {
               "  " + run.local(attempt.text("started", "-")),
               run.local(attempt.text("ended", "-")),
               attempt.text("host", "-"),
-              run.local(attempt.text("reason", "-"))));
+              run.local(attempt.text("reason", "-") + sequel(attempt))));
     }
-    run.table(table);
+    run.table(table.whole());
+  }
+
+  private static String sequel(JsonValue attempt) {
+    if (attempt.has("resumed_from")) {
+      return "; resumed from the checkpoint of " + attempt.text("resumed_from");
+    }
+    return attempt.isTrue("restarted") ? "; restarted from the beginning" : "";
   }
 
   private static void moves(Run run, List<JsonValue> moves) {

@@ -108,7 +108,7 @@ public final class Waiting {
     // The line of what went well has no exit, and so not the note that comes with it.
     String note = job.state().equals("done") ? job.json().text("note") : job.note();
     if (note != null && run.mode() != Mode.JSON) {
-      run.note(job.id() + ": " + Table.printable(note));
+      run.note(job.id() + ": " + Table.printable(run.local(note)));
     }
   }
 

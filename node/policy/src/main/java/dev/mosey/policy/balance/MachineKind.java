@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,8 +24,10 @@ import java.util.regex.Pattern;
  *     image that brings its libraries along
  * @param criu version of CRIU, by which programs are packed: an older one can't read what a newer
  *     one has packed. 4002 = 4.2; 0 unknown
+ * @param xsaveBytes the size of the CPU's register save area; 0 for nodes and images of versions
+ *     that do not report it. Such nodes cannot restore the images of this version.
  */
-public record MachineKind(long features, String library, String build, int criu) {
+public record MachineKind(long features, String library, String build, int criu, int xsaveBytes) {
   /** Any build of the library will do. */
   public static final String ANY = "any";
 
@@ -47,6 +50,10 @@ public record MachineKind(long features, String library, String build, int criu)
   private static final String FORMAT = "live/2 ";
   private static final String FIRST_FORMAT = "live/1 ";
   private static final String RESOURCE = "machine:";
+
+  /** Sorts after the main entry, which is the only one that older nodes read. */
+  private static final String XSAVE_RESOURCE = RESOURCE + "xsave:";
+
   private static final Pattern PUBLISHED =
       Pattern.compile(RESOURCE + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
 
@@ -62,6 +69,11 @@ public record MachineKind(long features, String library, String build, int criu)
 
   /** So many of the missing instructions are named. */
   private static final int NAMED_MOST = 3;
+
+  /** Creates the kind that an older version reports. */
+  public MachineKind(long features, String library, String build, int criu) {
+    this(features, library, build, criu, 0);
+  }
 
   /** That of a machine with a processor that has these flags, among others. */
   public static MachineKind of(Set<String> flags, String library, String build) {
@@ -79,7 +91,12 @@ public record MachineKind(long features, String library, String build, int criu)
         numbers.lookingAt()
             ? Integer.parseInt(numbers.group(1)) * MAJOR + Integer.parseInt(numbers.group(2))
             : 0;
-    return new MachineKind(features, library, build, number);
+    return new MachineKind(features, library, build, number, xsaveBytes);
+  }
+
+  /** Returns a copy with this size of the register save area. */
+  public MachineKind withXsaveBytes(int bytes) {
+    return new MachineKind(features, library, build, criu, bytes);
   }
 
   /** What the image needs that has this format; null when it goes on anywhere. */
@@ -88,7 +105,9 @@ public record MachineKind(long features, String library, String build, int criu)
     if (format != null && format.startsWith(FORMAT)) {
       String[] words = format.substring(FORMAT.length()).split(" ");
       int criu = words.length > 3 ? Integer.parseInt(words[3]) : 0;
-      return new MachineKind(Long.parseUnsignedLong(words[0], 16), words[1], words[2], criu);
+      int xsaveBytes = words.length > 4 ? Integer.parseInt(words[4]) : 0;
+      return new MachineKind(
+          Long.parseUnsignedLong(words[0], 16), words[1], words[2], criu, xsaveBytes);
     }
     if (format == null || !format.startsWith(FIRST_FORMAT)) {
       return null;
@@ -108,19 +127,30 @@ public record MachineKind(long features, String library, String build, int criu)
       }
       long features = Long.parseUnsignedLong(published.group(1), 16);
       int criu = published.group(4) == null ? 0 : Integer.parseInt(published.group(4));
-      return new MachineKind(features, published.group(2), published.group(3), criu);
+      return new MachineKind(
+          features, published.group(2), published.group(3), criu, xsaveBytesIn(has));
     }
     return null;
   }
 
+  private static int xsaveBytesIn(Resources has) {
+    SortedMap<String, Double> after = has.amounts().tailMap(XSAVE_RESOURCE);
+    return !after.isEmpty() && after.firstKey().startsWith(XSAVE_RESOURCE)
+        ? Integer.parseInt(after.firstKey().substring(XSAVE_RESOURCE.length()))
+        : 0;
+  }
+
   /** As a node says it to all, beside what it has for jobs. */
   public Map<String, Double> published() {
-    return Map.of(RESOURCE + text(":"), Resources.PLENTY);
+    String main = RESOURCE + text(":");
+    return xsaveBytes == 0
+        ? Map.of(main, Resources.PLENTY)
+        : Map.of(main, Resources.PLENTY, XSAVE_RESOURCE + xsaveBytes, Resources.PLENTY);
   }
 
   /** The format of images that are made there. */
   public String format() {
-    return FORMAT + text(" ");
+    return FORMAT + text(" ") + (xsaveBytes == 0 ? "" : " " + xsaveBytes);
   }
 
   private String text(String between) {
@@ -129,7 +159,7 @@ public record MachineKind(long features, String library, String build, int criu)
 
   /** The same for what brings its libraries along. */
   public MachineKind carried() {
-    return new MachineKind(features, library, ANY, criu);
+    return new MachineKind(features, library, ANY, criu, xsaveBytes);
   }
 
   /** Whether machines of that kind have the same C library, but another build of it or its like. */
@@ -161,8 +191,31 @@ public record MachineKind(long features, String library, String build, int criu)
     if (there.criu > 0 && there.criu < criu) {
       return node + " has an older CRIU (" + there.criu / MAJOR + "." + there.criu % MAJOR + ")";
     }
-    boolean fits = build.equals(ANY) || build.equals(there.build);
+    if (xsaveBytes > 0 && there.xsaveBytes == 0) {
+      return node + " runs an older Mosey, which cannot restore this version's checkpoints";
+    }
+    if (mayOverflowSaveArea(there)) {
+      return node + "'s CPU has a larger or different register save area (XSAVE)";
+    }
+    // The restore compares the very libraries that the job uses. An image of the first release does
+    // not name its C library, so only an equal build proves that one.
+    boolean fits = !library.isEmpty() || build.equals(there.build);
     return fits ? null : node + " has other builds of the libraries";
+  }
+
+  /**
+   * Without XSAVEC, glibc reserves stack space for all registers of the CPU that the program
+   * started on. Such a program must not reach a CPU with XSAVEC either: its next image would no
+   * longer show the restriction.
+   */
+  private boolean mayOverflowSaveArea(MachineKind there) {
+    boolean isLarger = xsaveBytes > 0 && there.xsaveBytes > xsaveBytes;
+    boolean hasMoreRegisters = isLarger || there.has("avx512f") && !has("avx512f");
+    return has("xsave") && !has("xsavec") && (hasMoreRegisters || there.has("xsavec"));
+  }
+
+  private boolean has(String feature) {
+    return (features & 1L << FEATURES.indexOf(feature)) != 0;
   }
 
   private static String names(long missing) {

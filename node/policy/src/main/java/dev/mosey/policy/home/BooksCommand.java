@@ -121,6 +121,12 @@ public sealed interface BooksCommand {
   }
 
   /**
+   * No node of the cluster can restore the images of these waiting tasks, because of its CPU or its
+   * C library. After an hour of that, the tasks give their images up.
+   */
+  record NoHostFitsImage(long job, List<Run> tasks, String why) implements BooksCommand {}
+
+  /**
    * These are all nodes on which the job could run at all; when each of them has said for good that
    * it lacks the command, what waits of it fails with 127 (126 when it is there but not
    * executable).

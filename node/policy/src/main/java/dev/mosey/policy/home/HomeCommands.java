@@ -18,6 +18,9 @@ import java.util.function.Predicate;
 
 /** Decides what a command leads to; reads books and links, changes neither. */
 final class HomeCommands {
+  /** How long a task keeps an image that only an absent machine could restore. */
+  static final long SUITABLE_HOST_TIMEOUT_MILLIS = 3_600_000;
+
   private final Books books;
   private final HomeLinks links;
   private final Now now;
@@ -56,6 +59,7 @@ final class HomeCommands {
       case BooksCommand.Save save -> freezing().save(save);
       case BooksCommand.Place place -> new PlacementCheck(books, links, now).decide(place);
       case BooksCommand.NoHostLeft none -> noHostLeft(none);
+      case BooksCommand.NoHostFitsImage none -> noHostFitsImage(none);
       case BooksCommand.HostReport(var report) ->
           new ReportReader(books, links, now).decide(report);
       case BooksCommand.ImageKept kept -> imageKept(kept);
@@ -324,6 +328,41 @@ final class HomeCommands {
         .filter(TaskState::isPlaced)
         .filter(e -> selection.stream().anyMatch(run -> contains(run, e.position())))
         .toList();
+  }
+
+  private Decision noHostFitsImage(BooksCommand.NoHostFitsImage none) {
+    Job job = books.job(none.job());
+    if (job == null || now.bootMillis() - links.openedMillis() < SUITABLE_HOST_TIMEOUT_MILLIS) {
+      return Decision.NOTHING;
+    }
+    List<BooksEvent> events = new ArrayList<>();
+    for (Run run : none.tasks()) {
+      for (int position = run.from(); position <= run.to(); position++) {
+        TaskState task = job.waiting().contains(position) ? job.element(position) : null;
+        boolean isOverdue =
+            task != null
+                && task.needs() != null
+                && now.epochMillis() - task.sinceMillis() >= SUITABLE_HOST_TIMEOUT_MILLIS;
+        if (!isOverdue) {
+          continue;
+        }
+        String why = "no node can restore its checkpoint: " + none.why();
+        if (job.spec().restartsWhenLost()) {
+          events.add(
+              new BooksEvent.ImageLost(
+                  job.number(), position, task.image().blob(), why, now.epochMillis()));
+        } else {
+          events.addAll(
+              endWaiting(
+                  job,
+                  TaskRuns.of(List.of(Run.of(position))),
+                  Outcome.LOST,
+                  new Exit(null, null, why),
+                  now));
+        }
+      }
+    }
+    return new Decision(events, null);
   }
 
   private Decision noHostLeft(BooksCommand.NoHostLeft none) {

@@ -54,6 +54,7 @@ public final class HomeLinks {
   private final Map<Long, Long> peaks = new HashMap<>();
 
   private final Map<TaskKey, Lack> lacks = new HashMap<>();
+  private final Map<TaskKey, RestoreFailures> restoreFailures = new HashMap<>();
   private final Map<TaskKey, Fetch> fetches = new HashMap<>();
   private final Map<Long, Map<NodeName, Refusal>> refusals = new HashMap<>();
 
@@ -131,6 +132,7 @@ public final class HomeLinks {
     copy.ran.putAll(ran);
     copy.peaks.putAll(peaks);
     copy.lacks.putAll(lacks);
+    copy.restoreFailures.putAll(restoreFailures);
     copy.fetches.putAll(fetches);
     refusals.forEach((job, byNode) -> copy.refusals.put(job, new TreeMap<>(byNode)));
     lackedUsers.forEach((user, byNode) -> copy.lackedUsers.put(user, new TreeMap<>(byNode)));
@@ -403,6 +405,16 @@ public final class HomeLinks {
     lacks.put(task, new Lack(image, List.copyOf(hosts)));
   }
 
+  /** Counts a failed restore, and returns the counts for this image. */
+  RestoreFailures restoreFailed(TaskKey task, Blob image, NodeName host) {
+    return restoreFailures.compute(task, (key, before) -> RestoreFailures.add(before, image, host));
+  }
+
+  /** Returns null if no restore of the task has failed. */
+  RestoreFailures restoreFailures(TaskKey task) {
+    return restoreFailures.get(task);
+  }
+
   /** These bytes are damaged at home: no host is to blame for having failed to get them. */
   void lostImage(TaskKey task, Blob image) {
     Lack lack = lacks.get(task);
@@ -477,6 +489,7 @@ public final class HomeLinks {
     fetches.remove(task);
     ran.remove(task);
     lacks.remove(task);
+    restoreFailures.remove(task);
     deliveries.ended(task);
   }
 

@@ -82,7 +82,23 @@ final class HostNotes {
         links.lacksUser(user, node, new HomeLinks.Refusal(refused.code(), refused.why(), until));
       }
       case NO_IMAGE -> noImage(task, element, node, refused);
-      case FULL, BLOCKED, STALE, STOPPED, UNKNOWN -> {}
+      case RESTORE_FAILED -> restoreFailed(task, element, node, refused);
+      case IMAGE_STALE, FULL, BLOCKED, STALE, STOPPED, UNKNOWN -> {}
+    }
+  }
+
+  /** The cause lies with the task's image, so it does not count against the host. */
+  private void restoreFailed(
+      TaskKey task, TaskState element, NodeName node, GuestState.Refused refused) {
+    if (element.resumeFrom() == null) {
+      return;
+    }
+    int failures = links.restoreFailed(task, element.resumeFrom().blob(), node).of(node);
+    if (!ReportReader.givesUpImage(books, links, task, element, now)) {
+      long pause =
+          books.limits().retry().elsewhereMillis()
+              << Math.min(failures - 1, RestoreFailures.TRIES_WHILE_WAITING_FOR_SOURCE);
+      rests(task, node, refused, Math.min(pause, books.limits().refusalMillis()));
     }
   }
 

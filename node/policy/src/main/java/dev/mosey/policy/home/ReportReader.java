@@ -8,6 +8,7 @@ import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
@@ -193,6 +194,14 @@ final class ReportReader {
     if (!element.isPlaced()) {
       return;
     }
+    boolean isUnusable =
+        refused.code() == RefusalCode.IMAGE_STALE
+            || refused.code() == RefusalCode.RESTORE_FAILED
+                && givesUpImage(books, links, task, element, now);
+    if (isUnusable) {
+      restartWithoutImage(task, element, refused);
+      return;
+    }
     boolean lacksImage = refused.code() == RefusalCode.NO_IMAGE && element.image() != null;
     Image from = lacksImage ? afterNoImage(task, element) : element.resumeFrom();
     String why = element.host().node() + ": " + refused.why();
@@ -200,6 +209,28 @@ final class ReportReader {
       why += "; " + HomeCommands.fallback(from);
     }
     requeue(task, element, Proof.REFUSED, from, why, false);
+  }
+
+  /** Whether the task's host has failed to restore its image for the last time. */
+  static boolean givesUpImage(
+      Books books, HomeLinks links, TaskKey task, TaskState element, Now now) {
+    RestoreFailures failures = links.restoreFailures(task);
+    NodeName host = element.host().node();
+    NodeName source = element.lastRanOn();
+    boolean waitsForSource =
+        source != null && !source.equals(host) && links.speaks(source, books.limits(), now);
+    return failures != null && failures.isHopeless(host, waitsForSource);
+  }
+
+  /** An earlier checkpoint is no way out: the task has changed its files even more since then. */
+  private void restartWithoutImage(TaskKey task, TaskState element, GuestState.Refused refused) {
+    String why =
+        "its checkpoint cannot be restored on " + element.host().node() + ": " + refused.why();
+    if (books.job(task.job()).spec().restartsWhenLost()) {
+      requeue(task, element, Proof.REFUSED, null, why, false);
+    } else {
+      end(task, element, Outcome.LOST, unseen(OutputEnds.NONE, why), element.host());
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.policy.balance.MachineKind;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Proof;
@@ -10,6 +11,7 @@ import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * A task that deviates from its job: it is placed, or was before. Immutable.
@@ -95,9 +97,37 @@ public record TaskState(
    * @param startedAtMillis when it was placed
    * @param endedAtMillis when it was known not to run any more
    * @param why it went back to the queue, or null
+   * @param interruption how its host stopped it; null if it failed or the user restarted it
+   * @param resumedFromMillis when the image was taken from which the next attempt started; 0 if
+   *     that started from the beginning, null if it has not been placed
    */
   public record Attempt(
-      NodeName host, int incarnation, long startedAtMillis, long endedAtMillis, String why) {}
+      NodeName host,
+      int incarnation,
+      long startedAtMillis,
+      long endedAtMillis,
+      String why,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Interruption interruption,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Long resumedFromMillis) {
+    Attempt followedBy(String newWhy, Long newResumedFromMillis) {
+      return new Attempt(
+          host,
+          incarnation,
+          startedAtMillis,
+          endedAtMillis,
+          newWhy,
+          interruption,
+          newResumedFromMillis);
+    }
+  }
+
+  /** How a host stopped a task that had not finished. */
+  public enum Interruption {
+    /** The host handed over an image, as for a freeze or a migration. */
+    SAVED,
+    /** The task may have run on after its last checkpoint. */
+    LOST
+  }
 
   /**
    * A node was lost while the task ran there.
@@ -164,7 +194,25 @@ public record TaskState(
     draft.notBeforeMillis = 0;
     draft.frozen = null;
     draft.sinceMillis = at;
+    draft.changeLastAttempt(
+        last -> last.followedBy(last.why(), image == null ? 0 : image.takenAtMillis()));
     return draft.done();
+  }
+
+  /** Whether the present incarnation was handed over by a migration, not started from the queue. */
+  private boolean cameByMove() {
+    return phase == Phase.PLACED
+        && !moves.isEmpty()
+        && moves.getLast().atMillis() >= sinceMillis
+        && moves.getLast().to().node().equals(host.node());
+  }
+
+  /** Returns the node on which the task ran before its present incarnation, or null. */
+  NodeName lastRanOn() {
+    if (cameByMove()) {
+      return moves.getLast().from().node();
+    }
+    return attempts.isEmpty() ? null : attempts.getLast().host();
   }
 
   TaskState moved(MoveLine line, int newIncarnation, int attempt, Image from) {
@@ -211,8 +259,22 @@ public record TaskState(
     draft.failures += e.countsAsFailure() ? 1 : 0;
     draft.restarts += ran && e.frozen() == null ? 1 : 0;
     if (ran && host != null) {
-      Attempt attempt = new Attempt(host.node(), incarnation, sinceMillis, e.at(), e.why());
+      Attempt attempt =
+          new Attempt(
+              host.node(), incarnation, sinceMillis, e.at(), e.why(), interruption(e), null);
       draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
+    } else if (cameByMove()) {
+      // The target never ran the task, so the migration is listed as an interruption, not as a
+      // move.
+      String failure = "migration failed: " + e.why();
+      Attempt attempt =
+          new Attempt(
+              lastRanOn(), incarnation - 1, sinceMillis, e.at(), failure, Interruption.SAVED, null);
+      draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
+      draft.moves = moves.subList(0, moves.size() - 1);
+      draft.movesCount--;
+    } else if (phase == Phase.PLACED && image != null && e.image() == null) {
+      draft.changeLastAttempt(last -> last.followedBy(last.why() + "; " + e.why(), null));
     }
     draft.frozen = FreezeOrders.isWished(this) ? frozen : e.frozen();
     draft.freezes += draft.frozen == null || FreezeOrders.isWished(this) ? 0 : 1;
@@ -232,6 +294,15 @@ public record TaskState(
       draft.losses = newest(losses, loss, LOSSES_KEPT);
     }
     return draft.done();
+  }
+
+  private Interruption interruption(BooksEvent.Requeued e) {
+    if (again || e.countsAsFailure()) {
+      return null;
+    }
+    return e.proof() == Proof.HOST_WORD && e.hostLostAt() == 0 && e.image() != null
+        ? Interruption.SAVED
+        : Interruption.LOST;
   }
 
   TaskState checkpointed(Image kept, int of) {
@@ -269,6 +340,9 @@ public record TaskState(
     }
     if (phase == Phase.WAITING && image != null && image.blob().equals(blob)) {
       draft.image = draft.checkpoint;
+      if (draft.image == null) {
+        draft.changeLastAttempt(last -> last.followedBy(last.why() + "; " + reason, null));
+      }
     }
     draft.why = reason;
     return draft.done();
@@ -422,6 +496,13 @@ public record TaskState(
       freezes = of.freezes;
       again = of.again;
       attempts = of.attempts;
+    }
+
+    void changeLastAttempt(UnaryOperator<Attempt> change) {
+      if (!attempts.isEmpty()) {
+        attempts = new ArrayList<>(attempts);
+        attempts.add(change.apply(attempts.removeLast()));
+      }
     }
 
     void forgetCheckpoints() {

@@ -8,6 +8,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
@@ -45,6 +46,7 @@ import java.util.Map;
  * @param frozen by whom it is to be frozen, or was; null when it is not
  * @param devices what its body has for itself, by resource; a daemon before this one did not say
  * @param wroteAtMillis when its output last grew here, epoch milliseconds; 0 = it has not
+ * @param checkpointFailure its last failed checkpoint, or null
  */
 public record Guest(
     ProcessId id,
@@ -75,7 +77,8 @@ public record Guest(
     boolean cutOff,
     FrozenBy frozen,
     Map<String, List<String>> devices,
-    long wroteAtMillis) {
+    long wroteAtMillis,
+    Report.CheckpointFailure checkpointFailure) {
   /** Nobody has none. */
   public Guest {
     devices = devices == null ? Map.of() : devices;

@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.Collection;
 import java.util.List;
@@ -80,12 +81,24 @@ final class GuestBodies {
       new GuestMoves(handling).notSaved(guest);
     }
     if (guest != null && guest.phase() == Guest.Phase.PAUSING) {
-      handling.moveOff(guest, e.why());
+      handling.moveUnsaved(guest, e.why());
       handling.runOn(guest);
       if (guest.leaving() != null) {
         new Farewell(handling).stop(table.guest(e.id(), e.incarnation()), guest.leaving());
       }
     }
+  }
+
+  void checkpointFailed(GuestsInput.CheckpointFailed e) {
+    Guest guest = table.guest(e.id(), e.incarnation());
+    if (guest == null || guest.phase().isOver()) {
+      return;
+    }
+    int count = guest.checkpointFailure() == null ? 1 : guest.checkpointFailure().count() + 1;
+    GuestDraft draft = GuestDraft.of(guest);
+    draft.checkpointFailure =
+        new Report.CheckpointFailure(count, handling.now.epochMillis(), e.why());
+    handling.put(draft);
   }
 
   void checkpointed(GuestsInput.BodyCheckpointed e) {

@@ -6,6 +6,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
@@ -42,6 +43,7 @@ final class GuestDraft {
   FrozenBy frozen;
   Map<String, List<String>> devices = Map.of();
   long wroteAtMillis;
+  Report.CheckpointFailure checkpointFailure;
 
   GuestDraft(ProcessId id, int incarnation, JobSpec spec, String entry, long arrivedAtMillis) {
     this.id = id;
@@ -82,6 +84,7 @@ final class GuestDraft {
     draft.frozen = guest.frozen();
     draft.devices = guest.devices();
     draft.wroteAtMillis = guest.wroteAtMillis();
+    draft.checkpointFailure = guest.checkpointFailure();
     return draft;
   }
 
@@ -115,6 +118,7 @@ final class GuestDraft {
         cutOff,
         frozen,
         devices,
-        wroteAtMillis);
+        wroteAtMillis,
+        checkpointFailure);
   }
 }

@@ -28,7 +28,7 @@ final class GuestMoves {
     Guest guest = table.newest(out.id());
     String obstacle = obstacle(guest, out.target());
     if (obstacle != null) {
-      handling.add(new GuestsEffect.MoveOver(out.id(), null, obstacle, 0, 0));
+      handling.add(new GuestsEffect.MoveOver(out.id(), null, obstacle, 0, 0, false));
       return;
     }
     int number = guest.lastMove() + 1;

@@ -105,8 +105,15 @@ public sealed interface GuestsEffect {
    * @param failed null when the home has journalled it as moved, else why not in one line
    * @param pauseMillis how long the process stood still here until the home's word
    * @param imageBytes size of the image with which it goes on there; 0 when it begins again
+   * @param isCheckpointFailure whether it failed at the source, through no fault of the target
    */
-  record MoveOver(ProcessId id, HostId target, String failed, long pauseMillis, long imageBytes)
+  record MoveOver(
+      ProcessId id,
+      HostId target,
+      String failed,
+      long pauseMillis,
+      long imageBytes,
+      boolean isCheckpointFailure)
       implements GuestsEffect {}
 
   /** What is here has changed: tell scheduler and load monitor. */

@@ -69,6 +69,9 @@ public sealed interface GuestsInput {
   /** The body can't be paused now; it runs on. */
   record BodyPauseFailed(ProcessId id, int incarnation, String why) implements GuestsInput {}
 
+  /** A checkpoint could not be taken, and the body runs on. */
+  record CheckpointFailed(ProcessId id, int incarnation, String why) implements GuestsInput {}
+
   /** The body has committed a checkpoint and runs on; the image is synced here. */
   record BodyCheckpointed(ProcessId id, int incarnation, Image image) implements GuestsInput {}
 

@@ -142,11 +142,21 @@ final class Handling {
     }
   }
 
+  /** The attempt to move is off because the guest could not be checkpointed. */
+  void moveUnsaved(Guest guest, String why) {
+    Guest.Move move = guest.move();
+    if (move != null) {
+      send(move.node(), new OfferWithdrawn(guest.id(), guest.incarnation(), move.number()));
+      effects.add(new GuestsEffect.MoveOver(guest.id(), move.target(), why, 0, 0, true));
+    }
+  }
+
   void moveOver(Guest guest, Guest.Move move, String failed) {
     HostId target = move.target();
     long pause = move.pausedAtMillis() == 0 ? 0 : now.epochMillis() - move.pausedAtMillis();
     long carried = guest.image() == null ? 0 : guest.image().blob().bytes();
-    effects.add(new GuestsEffect.MoveOver(guest.id(), target, failed, Math.max(0, pause), carried));
+    effects.add(
+        new GuestsEffect.MoveOver(guest.id(), target, failed, Math.max(0, pause), carried, false));
   }
 
   /** The body goes on where it stands, or at once ends when its lease is over. */
@@ -203,7 +213,8 @@ final class Handling {
         guest.cpuMillis(),
         guest.rssBytes(),
         guest.progress(),
-        guest.wroteAtMillis());
+        guest.wroteAtMillis(),
+        guest.checkpointFailure());
   }
 
   private static GuestState state(GuestTable table, Guest guest) {

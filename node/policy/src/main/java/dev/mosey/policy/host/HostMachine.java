@@ -112,6 +112,7 @@ public final class HostMachine {
       case GuestsInput.BodyPacked e -> new GuestMoves(handling).packing(e);
       case GuestsInput.BodyPaused e -> new GuestBodies(handling).paused(e);
       case GuestsInput.BodyPauseFailed e -> new GuestBodies(handling).pauseFailed(e);
+      case GuestsInput.CheckpointFailed e -> new GuestBodies(handling).checkpointFailed(e);
       case GuestsInput.BodyCheckpointed e -> new GuestBodies(handling).checkpointed(e);
       case GuestsInput.BodyEnded e -> new GuestBodies(handling).ended(e);
       case GuestsInput.BodyLost e -> new GuestBodies(handling).lost(e);

@@ -18,8 +18,39 @@ class MachineKindTest {
     assertThat(NEW.obstacle("beta", OLD)).isEqualTo("beta's processor lacks avx512");
     assertThat(OLD.obstacle("beta", new MachineKind(~0, "debian-glibc-2.41", "abc", 0)))
         .isEqualTo("beta has another C library (debian-glibc-2.41)");
-    assertThat(OLD.obstacle("beta", new MachineKind(~0, "debian-glibc-2.36", "abd", 0)))
-        .isEqualTo("beta has other builds of the libraries");
+  }
+
+  @Test
+  void anUnrelatedLibraryDoesNotInvalidateAnImage() {
+    assertThat(OLD.obstacle("beta", new MachineKind(~0, "debian-glibc-2.36", "abd", 0))).isNull();
+  }
+
+  private static MachineKind cpu(int xsaveBytes, String... flags) {
+    return MachineKind.of(Set.of(flags), "debian-glibc-2.36", "abc").withXsaveBytes(xsaveBytes);
+  }
+
+  @Test
+  void aProgramFromACpuWithoutXsavecAvoidsLargerSaveAreas() {
+    MachineKind haswell = cpu(832, "xsave", "avx2");
+    MachineKind zen = cpu(832, "xsave", "xsavec", "avx2");
+    MachineKind skylake = cpu(2696, "xsave", "xsavec", "avx2", "avx512f");
+
+    assertThat(haswell.obstacle("beta", haswell)).isNull();
+    assertThat(haswell.obstacle("beta", skylake)).contains("XSAVE");
+    assertThat(haswell.obstacle("beta", cpu(960, "xsave", "avx2"))).contains("XSAVE");
+    assertThat(haswell.obstacle("beta", zen)).as("it could go on to skylake").contains("XSAVE");
+    assertThat(haswell.withXsaveBytes(0).obstacle("beta", skylake)).contains("XSAVE");
+    assertThat(zen.obstacle("beta", skylake)).isNull();
+  }
+
+  @Test
+  void aNodeOfTheLastReleaseGetsNoNewImages() {
+    MachineKind kind = cpu(832, "avx2");
+
+    assertThat(kind.obstacle("beta", OLD)).contains("older Mosey");
+    assertThat(OLD.obstacle("beta", kind)).isNull();
+    assertThat(MachineKind.ofImage(Image.building(kind.format(), 1))).isEqualTo(kind);
+    assertThat(MachineKind.in(Resources.of(kind.published()))).isEqualTo(kind);
   }
 
   @Test

@@ -7,7 +7,9 @@ import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.balance.MachineKind;
 import dev.mosey.protocol.event.BooksEvent;
+import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
@@ -69,6 +71,78 @@ class CheckpointsTest {
 
   private boolean isChecked(int image) {
     return home.effects.contains(new Effect.CheckImage(id(number), kept(image)));
+  }
+
+  private void failsToRestore(HostId host, RefusalCode code) {
+    startedFrom(host);
+    GuestState.Refused refused = new GuestState.Refused(code, "/data/out was changed");
+    home.report(host, guest(number, element().incarnation(), refused));
+  }
+
+  private void waitOutTheRefusal() {
+    home.millis += 600_000;
+  }
+
+  @Test
+  void aStaleCheckpointLeadsToARestartThatNamesTheFile() {
+    saves(1, 2);
+    isLost();
+
+    failsToRestore(GAMMA, RefusalCode.IMAGE_STALE);
+
+    assertThat(avoided()).isEmpty();
+    assertThat(startedFrom(GAMMA)).as("the earlier checkpoint is stale too").isNull();
+    assertThat(element().attempts().getLast().why()).endsWith("/data/out was changed");
+    assertThat(element().attempts().getLast().resumedFromMillis()).isZero();
+  }
+
+  @Test
+  void theOnlyRemainingHostGivesUpACheckpointAtItsSecondFailure() {
+    saves(1);
+    isLost();
+
+    failsToRestore(GAMMA, RefusalCode.RESTORE_FAILED);
+    assertThat(element().image()).isEqualTo(kept(1));
+    assertThat(avoided()).containsExactly(GAMMA.node());
+    waitOutTheRefusal();
+    failsToRestore(GAMMA, RefusalCode.RESTORE_FAILED);
+
+    assertThat(avoided()).isEmpty();
+    assertThat(startedFrom(GAMMA)).isNull();
+  }
+
+  @Test
+  void aTaskWaitsForTheNodeThatTookItsCheckpointButNotForever() {
+    saves(1);
+    isLost();
+
+    for (int tries = 0; tries < RestoreFailures.TRIES_WHILE_WAITING_FOR_SOURCE; tries++) {
+      assertThat(element().image()).isEqualTo(kept(1));
+      waitOutTheRefusal();
+      home.report(BETA);
+      failsToRestore(GAMMA, RefusalCode.RESTORE_FAILED);
+    }
+
+    assertThat(element().image()).isNull();
+  }
+
+  @Test
+  void aCheckpointThatNoNodeCanRestoreIsGivenUpAfterAnHour() {
+    home.place(number, BETA, 0);
+    String format = MachineKind.of(Set.of("avx512f"), "glibc", "build").format();
+    Image image = new Image(kept(1).blob(), format, HOME, 0, 0, 1);
+    home.run(new BooksCommand.ImageKept(id(number), element().incarnation(), image));
+    isLost();
+    BooksCommand noneFits =
+        new BooksCommand.NoHostFitsImage(number, List.of(Run.of(0)), "gamma lacks avx512");
+
+    home.run(noneFits);
+    assertThat(element().image()).isEqualTo(image);
+    home.millis += HomeCommands.SUITABLE_HOST_TIMEOUT_MILLIS;
+    home.run(noneFits);
+
+    assertThat(element().image()).isNull();
+    assertThat(element().why()).contains("gamma lacks avx512");
   }
 
   @Test

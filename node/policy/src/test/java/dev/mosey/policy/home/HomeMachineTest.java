@@ -489,7 +489,8 @@ class HomeMachineTest {
     TaskState element = home.element(number, 0);
     assertThat(element.attempts())
         .containsExactly(
-            new TaskState.Attempt(BETA.node(), 1, placed, home.now().epochMillis(), element.why()));
+            new TaskState.Attempt(
+                BETA.node(), 1, placed, home.now().epochMillis(), element.why(), null, null));
     home.restart();
     assertThat(home.element(number, 0).attempts()).isEqualTo(element.attempts());
   }

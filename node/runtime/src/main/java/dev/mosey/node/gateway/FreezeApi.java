@@ -6,13 +6,16 @@ import dev.mosey.policy.home.BooksReply;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MigrateResult;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.wire.Report.CheckpointFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * What is done with a process by hand and needs no other node: it is frozen, goes on, or is
@@ -49,6 +52,7 @@ final class FreezeApi {
       List<Run> tasks,
       boolean waits,
       JobView before,
+      Optional<CheckpointFailure> failedBefore,
       long begun) {
     double millis() {
       return (System.nanoTime() - begun) / 1e6;
@@ -73,7 +77,10 @@ final class FreezeApi {
               }
               List<Run> tasks = id.positions(array.orElse(null));
               return look(id, text)
-                  .thenCompose(job -> carryOut(new Wish(word, id, text, tasks, waits, job, begun)));
+                  .thenCombine(
+                      failure(id),
+                      (job, failed) -> new Wish(word, id, text, tasks, waits, job, failed, begun))
+                  .thenCompose(this::carryOut);
             })
         .thenApply(ApiResponse::ok);
   }
@@ -107,9 +114,7 @@ final class FreezeApi {
   }
 
   private CompletableFuture<MigrateResult> ask(BooksCommand command, Wish wish, Outcome outcome) {
-    return asking
-        .<Home.Command, BooksReply>ask(
-            asking.actors().home(), replyTo -> new Home.Ask(command, replyTo))
+    return send(command)
         .thenCompose(
             reply -> {
               if (reply instanceof BooksReply.Refused refused) {
@@ -139,6 +144,52 @@ final class FreezeApi {
         System.nanoTime() + patience.toNanos());
   }
 
+  private CompletableFuture<Optional<CheckpointFailure>> failure(Selection id) {
+    return asking.home(view -> view.checkpointFailure(id.job().number(), id.first()));
+  }
+
+  /** The job, and the reason if a checkpoint has failed since the request. */
+  private record Progress(JobView job, Optional<String> failure) {}
+
+  /** Waits like {@link #until}, but fails as soon as the host reports a failed checkpoint. */
+  private CompletableFuture<JobView> untilSaved(
+      Wish wish, Predicate<JobView> done, Supplier<CompletableFuture<?>> undo) {
+    return changes
+        .until(
+            wish.id().process(),
+            () ->
+                look(wish.id(), wish.text())
+                    .thenCombine(
+                        failure(wish.id()),
+                        (job, failed) ->
+                            new Progress(
+                                job,
+                                failed
+                                    .filter(last -> !failed.equals(wish.failedBefore()))
+                                    .map(CheckpointFailure::why))),
+            now -> hasEnded(now.job()) || done.test(now.job()) || now.failure().isPresent(),
+            System.nanoTime() + PATIENCE.toNanos())
+        .thenCompose(
+            last -> {
+              if (last.failure().isEmpty() || hasEnded(last.job()) || done.test(last.job())) {
+                return CompletableFuture.completedFuture(last.job());
+              }
+              ApiException refused =
+                  ApiException.refused(
+                      wish.text()
+                          + " cannot be checkpointed and keeps running: "
+                          + last.failure().get(),
+                      "mosq why " + wish.text());
+              return undo.get()
+                  .thenCompose(undone -> CompletableFuture.<JobView>failedFuture(refused));
+            });
+  }
+
+  private CompletableFuture<BooksReply> send(BooksCommand command) {
+    return asking.<Home.Command, BooksReply>ask(
+        asking.actors().home(), replyTo -> new Home.Ask(command, replyTo));
+  }
+
   private static boolean hasEnded(JobView job) {
     return JobView.State.of(job.state()).isEnd();
   }
@@ -150,10 +201,10 @@ final class FreezeApi {
   /** Out of its host's memory only once its image is at home. */
   private CompletableFuture<MigrateResult> frozen(Wish wish) {
     boolean already = isFrozen(wish.before());
-    return until(
+    return untilSaved(
             wish,
-            PATIENCE,
-            job -> isFrozen(job) && (already || job.host() != null || wish.isNew(job.checkpoint())))
+            job -> isFrozen(job) && (already || job.host() != null || wish.isNew(job.checkpoint())),
+            () -> send(new BooksCommand.Thaw(wish.id().job().number(), wish.tasks())))
         .thenApply(
             job -> {
               if (hasEnded(job)) {
@@ -181,7 +232,10 @@ final class FreezeApi {
   }
 
   private CompletableFuture<MigrateResult> saved(Wish wish) {
-    return until(wish, PATIENCE, job -> wish.isNew(job.checkpoint()))
+    return untilSaved(
+            wish,
+            job -> wish.isNew(job.checkpoint()),
+            () -> CompletableFuture.completedFuture(null))
         .thenApply(
             job -> {
               if (hasEnded(job)) {

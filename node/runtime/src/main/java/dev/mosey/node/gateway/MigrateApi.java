@@ -161,7 +161,8 @@ final class MigrateApi {
   private ApiException neverMoves(String text, JobView job) {
     return ApiException.refused(
         text + " was submitted to stay: elsewhere it would begin again" + lostBy(job),
-        "mosq submit --move restart lets it begin again, --move checkpoint saves what it has done");
+        "submit it with --move live to migrate it while it runs; --move checkpoint is for programs"
+            + " that save their own state, and --move restart starts it over");
   }
 
   /** What a process has done so far that is done again when it begins again. */

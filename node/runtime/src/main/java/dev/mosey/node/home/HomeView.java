@@ -106,6 +106,14 @@ public final class HomeView {
     return newest == 0 ? Optional.empty() : Optional.of(new JobId(books.home(), newest));
   }
 
+  /** Returns the last failed checkpoint of a task that is running. */
+  public Optional<Report.CheckpointFailure> checkpointFailure(long number, int element) {
+    Job job = books.job(number);
+    int position = job == null ? -1 : element == ProcessId.SINGLE ? 0 : job.positionOf(element);
+    return Optional.ofNullable(position < 0 ? null : view.guest(job, position))
+        .map(Report.Guest::checkpointFailure);
+  }
+
   /** What was submitted, of a job in the books. */
   public Optional<JobSpec> spec(long job) {
     return Optional.ofNullable(books.job(job)).map(Job::spec);

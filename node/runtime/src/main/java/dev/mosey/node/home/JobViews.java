@@ -126,6 +126,7 @@ final class JobViews {
       ended = element == null ? job.endedAt() : element.sinceMillis();
     }
     draft.times(job.submittedAt(), started, ended).element(element).guest(guest);
+    draft.note(RecoveryNotes.of(job.spec(), element, guest));
     if (ending != null) {
       draft.ending(ending.exit(), ending.incarnation());
     } else if (started > 0) {
@@ -178,7 +179,7 @@ final class JobViews {
         .guest(guest)
         .rss(null)
         .files(ended.files())
-        .note(Remarks.of(ended))
+        .note(RecoveryNotes.join(Remarks.of(ended), RecoveryNotes.of(job.spec(), element, guest)))
         .ending(ended.exit(), ended.incarnation())
         .view(home, null);
   }
@@ -193,6 +194,7 @@ final class JobViews {
         .state(stateOf(states).word(), whyAll(job, last))
         .priority(job.priority())
         .times(job.submittedAt(), 0, last.at())
+        .note(RecoveryNotes.ofArray(id, job))
         .view(home, counts);
   }
 
@@ -281,12 +283,15 @@ final class JobViews {
   }
 
   private static JobView.Attempt attempt(TaskState.Attempt attempt) {
+    Long from = attempt.resumedFromMillis();
     return new JobView.Attempt(
         attempt.host().value(),
         attempt.incarnation(),
         instant(attempt.startedAtMillis()),
         instant(attempt.endedAtMillis()),
-        attempt.why());
+        attempt.why(),
+        from == null ? null : instant(from),
+        from != null && from == 0 ? Boolean.TRUE : null);
   }
 
   private static MoveView move(MoveLine line) {

@@ -106,7 +106,9 @@ final class OutputCopies {
    */
   HistoryRow copy(HistoryRow row) {
     if (row.view().tasks() != null) {
-      return row.left(ofArrays.remove(row.id().jobId()), null, row.view().notice());
+      String ofElements = ofArrays.remove(row.id().jobId());
+      return row.left(
+          ofElements == null ? row.view().note() : ofElements, null, row.view().notice());
     }
     Blob files = row.filesTo() == null ? null : row.view().files();
     Copied copied =

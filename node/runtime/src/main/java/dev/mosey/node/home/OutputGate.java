@@ -106,12 +106,6 @@ final class OutputGate {
           case GuestState.Left left -> 0;
           case GuestState.Refused refused -> 0;
         };
-    return new Guest(
-        guest.id(),
-        guest.incarnation(),
-        new GuestState.Running(startedAt, null),
-        guest.cpuMillis(),
-        guest.rssBytes(),
-        guest.progress());
+    return guest.in(new GuestState.Running(startedAt, null));
   }
 }

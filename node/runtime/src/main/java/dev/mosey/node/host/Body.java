@@ -41,6 +41,9 @@ interface Body {
    */
   void pause(int request);
 
+  /** Announces that the image of the next pause is stored instead of migrated. */
+  default void willBeStored() {}
+
   /**
    * It is to stand still where it is, or no longer. A pause is answered all the same, for which it
    * may run for a moment; a wish to end lets it go on.

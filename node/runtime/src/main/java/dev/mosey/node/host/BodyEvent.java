@@ -72,6 +72,9 @@ sealed interface BodyEvent {
   /** Runs on, or will: the pause was refused. */
   record NotPaused(int request, String why) implements BodyEvent {}
 
+  /** A checkpoint that it had committed while running could not be stored. */
+  record CheckpointFailed(String why) implements BodyEvent {}
+
   /** Took a checkpoint and runs on. */
   record Checkpointed(Packed packed) implements BodyEvent {}
 

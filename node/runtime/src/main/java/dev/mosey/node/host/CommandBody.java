@@ -227,6 +227,9 @@ final class CommandBody implements Body {
       Account account = place.files().users().account(spec.user());
       Map<String, String> environment =
           CommandLine.environment(order, place.node().toString(), told, account);
+      if (saving != null) {
+        saving.addDefaults(environment);
+      }
       // Its own may come with its image.
       boolean isThere = work != null && Files.isDirectory(work.path());
       Path own = isThere ? work.path() : order.directory();
@@ -352,6 +355,13 @@ final class CommandBody implements Body {
     } else if (over == null) {
       discarded = true; // else what is being unpacked could still be started after its end was told
       tell.accept(new BodyEvent.Ended(Exit.signal(SIGKILL), cpuMillisBefore, false));
+    }
+  }
+
+  @Override
+  public synchronized void willBeStored() {
+    if (saving != null) {
+      saving.willBeStored();
     }
   }
 
@@ -642,7 +652,12 @@ final class CommandBody implements Body {
         case LiveAnswer.Unable unable -> notSaved(live, unable.why());
         case LiveAnswer.NotStarted failed -> {
           discarded = true; // its end is none of a program
-          tell.accept(new BodyEvent.Refused(failed.code(), failed.why()));
+          boolean isFirstStart = order.image() == null && !started;
+          RefusalCode code =
+              failed.code() == RefusalCode.RESTORE_FAILED && isFirstStart
+                  ? RefusalCode.NOT_ABLE
+                  : failed.code();
+          tell.accept(new BodyEvent.Refused(code, failed.why()));
         }
       }
     }

@@ -405,6 +405,7 @@ final class GuestProcess {
       case BodyEvent.Packing packing -> pausing.packing(packing);
       case BodyEvent.Paused paused -> paused(paused);
       case BodyEvent.NotPaused failed -> pausing.failed(failed);
+      case BodyEvent.CheckpointFailed failed -> pausing.reportFailure(failed.why());
       case BodyEvent.Checkpointed checkpoint -> pausing.saved(checkpoint);
       case BodyEvent.Ended ended -> {
         return ended(ended);
@@ -479,6 +480,9 @@ final class GuestProcess {
 
   private Behavior<ProcessCommand> pause(boolean forMove) {
     int request = pausing.begin(forMove);
+    if (!forMove) {
+      body.willBeStored();
+    }
     body.pause(request);
     timers.startSingleTimer(
         new PauseOver(request), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));

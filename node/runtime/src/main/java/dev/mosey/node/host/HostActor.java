@@ -3,6 +3,7 @@ package dev.mosey.node.host;
 import dev.mosey.node.host.ProcessHost.Command;
 import dev.mosey.node.host.ProcessHost.Internal;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
+import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsEffect;
@@ -458,7 +459,12 @@ final class HostActor {
     }
     MoveOutcome outcome =
         new MoveOutcome(
-            over.id(), over.target(), over.failed(), over.pauseMillis(), over.imageBytes());
+            over.id(),
+            over.target(),
+            over.failed(),
+            over.isCheckpointFailure() ? StayReason.CANNOT_MOVE : null,
+            over.pauseMillis(),
+            over.imageBytes());
     waiting.forEach(each -> each.tell(outcome));
   }
 

@@ -38,8 +38,8 @@ sealed interface LiveAnswer {
       case "input" -> new Input();
       case "unable" -> new Unable(rest);
       case "refused" -> refused(rest);
-      case "stale" -> new NotStarted(RefusalCode.NO_IMAGE, rest);
-      case "lost" -> new NotStarted(RefusalCode.NOT_ABLE, rest);
+      case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, rest);
+      case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, rest);
       default -> new Unable("it was not understood: " + line);
     };
   }

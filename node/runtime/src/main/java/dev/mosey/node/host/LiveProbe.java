@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
  * @param why it can't; null where it can
  * @param cure what an administrator types then; null where nothing is known
  * @param criu version of CRIU, where it can; else null
+ * @param xsaveBytes the size of the CPU's register save area, where it can; else 0
  */
-public record LiveProbe(String why, String cure, String criu) {
+public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
   private static final int PATIENCE_SECONDS = 30;
 
   /** Whom every Linux has for what is to have no rights. */
@@ -29,12 +30,12 @@ public record LiveProbe(String why, String cure, String criu) {
   private static final Map<LiveTools, LiveProbe> KNOWN = new ConcurrentHashMap<>();
 
   private LiveProbe(String why, String cure) {
-    this(why, cure, null);
+    this(why, cure, null, 0);
   }
 
   /** Of which kind this machine is. */
   public MachineKind kind() {
-    return LiveKind.here().withCriu(criu);
+    return LiveKind.here().withCriu(criu).withXsaveBytes(xsaveBytes);
   }
 
   /** Whether it can. */
@@ -81,7 +82,8 @@ public record LiveProbe(String why, String cure, String criu) {
   static LiveProbe read(String said) {
     String[] parts = said.strip().split("\t", 3);
     if (parts[0].equals("able")) {
-      return new LiveProbe(null, null, parts.length < 2 ? null : parts[1]);
+      int xsaveBytes = parts.length < 3 ? 0 : Integer.parseInt(parts[2]);
+      return new LiveProbe(null, null, parts.length < 2 ? null : parts[1], xsaveBytes);
     }
     String cure = parts.length < 3 || parts[2].isBlank() ? null : parts[2];
     return new LiveProbe(parts.length < 2 ? "it can't be tried" : parts[1], cure);

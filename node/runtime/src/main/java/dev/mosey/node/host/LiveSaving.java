@@ -8,6 +8,7 @@ import dev.mosey.program.worker.CheckpointPace;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -35,6 +37,24 @@ final class LiveSaving extends Saving {
   private static final long OLDER_BYTES_MIN = 8 << 20;
 
   private static final long SOON_NANOS = 10_000_000_000L;
+
+  /** A job that can never be checkpointed is tried, and logged, at least this often. */
+  private static final long RETRY_NANOS_MAX = 600_000_000_000L;
+
+  private static final int FAILURES_BEFORE_BACKOFF = 3;
+
+  /**
+   * Keeps common libraries from using what cannot be checkpointed, without changing their results:
+   * io_uring in libuv (Julia, Node.js), and a helper daemon and the network transports in Open MPI.
+   */
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          "UV_USE_IO_URING",
+          "0",
+          "OMPI_MCA_ess_singleton_isolated",
+          "1",
+          "OMPI_MCA_btl",
+          "^tcp,ofi,usnic,openib,uct");
 
   private final LiveTools tools;
   private final CheckpointPace pace;
@@ -66,6 +86,10 @@ final class LiveSaving extends Saving {
   /** The image that was asked for last has the system's libraries in it. */
   private volatile boolean carries;
 
+  /** The next image may be restored after an update of the system's libraries. */
+  private boolean isStored;
+
+  private int failuresInARow;
   private long keepSinceNanos;
   private volatile long saveSinceNanos;
   private volatile boolean packing;
@@ -78,6 +102,12 @@ final class LiveSaving extends Saving {
     boolean alone = order.spec().attached() == null;
     this.pace = alone ? place.settings().java().pace(order.spec()) : new CheckpointPace(0, 0);
     this.travels = travels(order);
+    if (!order.devices().isEmpty()) {
+      unable =
+          "the job has been assigned a device ("
+              + String.join(", ", order.devices().keySet())
+              + "), and a running program cannot be given another one";
+    }
     if (order.image() != null) {
       wholeAtMillis = order.image().wholeAtMillis();
     }
@@ -94,9 +124,23 @@ final class LiveSaving extends Saving {
     runs = saved = builds = false;
     knowsChanges = true;
     List<String> command = new ArrayList<>(tools.command());
+    DirectoryOrigin origin = order.spec().origin();
+    if (origin != null && order.spec().staging() == null) {
+      command.add("-s");
+    }
     command.addAll(List.of("-t", travels.toString(), checkpoints.path().toString()));
     command.addAll(program);
     return command;
+  }
+
+  @Override
+  void addDefaults(Map<String, String> environment) {
+    DEFAULTS.forEach(environment::putIfAbsent);
+  }
+
+  @Override
+  void willBeStored() {
+    isStored = true;
   }
 
   @Override
@@ -176,7 +220,8 @@ final class LiveSaving extends Saving {
     saveSinceNanos = System.nanoTime();
     Blob older = whole;
     boolean builds = knowsChanges && older != null && older.bytes() >= OLDER_BYTES_MIN;
-    pack(running, builds ? "save" + named(older) : "save");
+    pack(running, builds ? "save" + named(older) : "save", isStored);
+    isStored = false;
     return true;
   }
 
@@ -207,13 +252,18 @@ final class LiveSaving extends Saving {
     if (!runs || keepSinceNanos != 0 || packing) {
       return;
     }
+    if (unable != null) {
+      kept(false, 0, 0);
+      tell.accept(new BodyEvent.CheckpointFailed(unable));
+      return;
+    }
     keepSinceNanos = System.nanoTime();
-    pack(running, "keep");
+    pack(running, "keep", false);
   }
 
-  /** While nodes have different builds of the same libraries, an image brings its own. */
-  private void pack(dev.mosey.node.keeper.KeeperBody running, String how) {
-    carries = place.others().get().stream().anyMatch(kind()::isOtherBuildOf);
+  /** An image includes the job's libraries if it is stored, or if another node has other builds. */
+  private void pack(dev.mosey.node.keeper.KeeperBody running, String how, boolean forStorage) {
+    carries = forStorage || place.others().get().stream().anyMatch(kind()::isOtherBuildOf);
     if (carries) {
       order(running, "carry");
     }
@@ -316,6 +366,13 @@ final class LiveSaving extends Saving {
       take(stdout, stderr);
     }
     keepSinceNanos = 0;
-    dueNanos = now + pace.intervalNanos();
+    failuresInARow = committed ? 0 : failuresInARow + 1;
+    int doublings = Math.clamp(failuresInARow - FAILURES_BEFORE_BACKOFF, 0, 10);
+    long interval = pace.intervalNanos();
+    dueNanos =
+        now
+            + Math.max(
+                interval,
+                Math.min(RETRY_NANOS_MAX, Math.min(RETRY_NANOS_MAX, interval) << doublings));
   }
 }

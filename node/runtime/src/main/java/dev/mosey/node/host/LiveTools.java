@@ -1,8 +1,11 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.keeper.Keepers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The programs by which a command is moved that knows nothing of it.
@@ -17,9 +20,22 @@ public record LiveTools(Path starter, Path guard, String criu, boolean forUsers)
   static LiveTools with(String criu, boolean forUsers) {
     Path programs = Keepers.programs();
     Path own = programs.resolve("criu").resolve("criu");
-    String found = !criu.isEmpty() ? criu : own.toFile().canExecute() ? own.toString() : "criu";
+    String found =
+        !criu.isEmpty() ? criu : own.toFile().canExecute() ? own.toString() : onPath("criu");
     return new LiveTools(
         programs.resolve("mosd-live"), programs.resolve("mosd-guard"), found, forUsers);
+  }
+
+  /**
+   * Searches the daemon's PATH. {@code mosd-live} itself searches only the system's directories.
+   */
+  private static String onPath(String name) {
+    return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":"))
+        .map(directory -> Path.of(directory, name))
+        .filter(file -> file.isAbsolute() && Files.isExecutable(file))
+        .map(Path::toString)
+        .findFirst()
+        .orElse(name);
   }
 
   /** Whether nobody is to be moved so here. */

@@ -65,18 +65,7 @@ final class Outgoing {
     Report.GuestState.Running running = new Report.GuestState.Running(parts.clock().millis(), null);
     return report.with(
         report.guests().stream()
-            .map(
-                guest ->
-                    leavesAGap(guest)
-                        ? new Report.Guest(
-                            guest.id(),
-                            guest.incarnation(),
-                            running,
-                            guest.cpuMillis(),
-                            guest.rssBytes(),
-                            guest.progress(),
-                            guest.wroteAtMillis())
-                        : guest)
+            .map(guest -> leavesAGap(guest) ? guest.in(running) : guest)
             .toList());
   }
 

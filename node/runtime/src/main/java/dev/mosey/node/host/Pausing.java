@@ -5,12 +5,16 @@ import dev.mosey.policy.host.GuestsEffect.StartBody;
 import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.wire.Report.OutputEnds;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A body on its way to a safe point: which wish counts, whether it stands still, and when that may
  * be told. Called by one {@link GuestProcess} only.
  */
 final class Pausing {
+  private static final Logger LOG = LoggerFactory.getLogger(Pausing.class);
+
   private final GuestProcess.Shared shared;
   private final StartBody start;
   private final OutputEnds from;
@@ -92,14 +96,24 @@ final class Pausing {
   void over(int request, Body body) {
     if (request == wish && !standing) {
       body.unpause();
-      giveUp("it reached no safe point, or was not packed, within its --grace");
+      String why = "it reached no safe point, or was not packed, within its --grace";
+      reportFailure(why);
+      giveUp(why);
     }
   }
 
   /** The body can't, now. */
   void failed(BodyEvent.NotPaused failed) {
+    reportFailure(failed.why());
     if (failed.request() == wish) {
       giveUp(failed.why());
+    }
+  }
+
+  void reportFailure(String why) {
+    if (start.spec().move().saves()) {
+      LOG.warn("event=checkpoint-failed id={} reason=\"{}\"", start.id(), why);
+      shared.tell().accept(new GuestsInput.CheckpointFailed(start.id(), start.incarnation(), why));
     }
   }
 

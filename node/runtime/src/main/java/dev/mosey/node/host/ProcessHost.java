@@ -229,7 +229,7 @@ public final class ProcessHost {
    * @param id the process
    * @param target where it was to go
    * @param failed null when it has been journalled as moved, else why not in one line
-   * @param stays the reason why it was not even begun, if that is one of the balancer's
+   * @param stays the reason why it stays, if that is one of the balancer's
    * @param pauseMillis how long it stood still at the source until the home had placed it
    * @param imageBytes size of the image that was carried
    */

@@ -10,6 +10,7 @@ import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -143,6 +144,7 @@ class Saving {
       takeAndPack(stdout, stderr);
     } catch (IOException | RuntimeException e) {
       LOG.warn("event=checkpoint-not-taken id={} reason=\"{}\"", order.id(), Lines.of(e));
+      notTaken(Lines.of(e));
     } finally {
       taken();
     }
@@ -160,6 +162,17 @@ class Saving {
       taken(packed.blob());
     }
   }
+
+  /** Reports a committed checkpoint that could not be packed; called by any thread. */
+  private void notTaken(String why) {
+    tell.accept(new BodyEvent.CheckpointFailed(why));
+  }
+
+  /** Adds the variables that this kind of checkpoint needs to the program's environment. */
+  void addDefaults(Map<String, String> environment) {}
+
+  /** Announces that the next image is stored, so that it may be restored much later. */
+  void willBeStored() {}
 
   /** A checkpoint was packed while it runs on; by any thread. */
   void taken(Blob image) {}

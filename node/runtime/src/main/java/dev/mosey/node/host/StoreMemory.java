@@ -253,7 +253,8 @@ public final class StoreMemory implements HostMemory {
         kept.cutOff(),
         kept.frozen(),
         Map.of(),
-        0);
+        0,
+        null);
   }
 
   @Override

@@ -73,7 +73,11 @@ final class Evacuating {
     SortedMap<ProcessId, StayReason> left = new TreeMap<>();
     for (ProcessId id : here) {
       Stay stay = plan.stays().get(id);
-      left.put(id, stay == null ? StayReason.NO_ROOM : stay.reason());
+      boolean cannotBeSaved =
+          outcomes.stream()
+              .anyMatch(tried -> tried.id().equals(id) && tried.stays() == StayReason.CANNOT_MOVE);
+      StayReason afterAttempts = cannotBeSaved ? StayReason.CANNOT_MOVE : StayReason.NO_ROOM;
+      left.put(id, stay == null ? afterAttempts : stay.reason());
     }
     replyTo.tell(new Evacuated(List.copyOf(outcomes), left));
     return true;

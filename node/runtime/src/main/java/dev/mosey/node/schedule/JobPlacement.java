@@ -3,6 +3,7 @@ package dev.mosey.node.schedule;
 import dev.mosey.node.cluster.Post;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.policy.balance.BalancePolicy;
+import dev.mosey.policy.balance.MachineKind;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
@@ -264,6 +265,31 @@ final class JobPlacement {
       }
     }
     return hopeless;
+  }
+
+  /**
+   * Finds the blocked tasks whose images no member could restore, so that they don't wait forever.
+   */
+  List<BooksCommand.NoHostFitsImage> withoutSuitableHost(ClusterView picture) {
+    List<BooksCommand.NoHostFitsImage> found = new ArrayList<>();
+    for (QueueHead head : blocked) {
+      if (head.needs() == null) {
+        continue;
+      }
+      List<String> obstacles = new ArrayList<>();
+      for (NodeName host : picture.hosts()) {
+        MachineKind kind = MachineKind.in(picture.has(host));
+        if (kind != null && head.spec().mayRunOn(host)) {
+          obstacles.add(head.needs().obstacle(host.value(), kind));
+        }
+      }
+      if (!obstacles.isEmpty() && !obstacles.contains(null)) {
+        found.add(
+            new BooksCommand.NoHostFitsImage(
+                head.id().number(), head.tasks(), obstacles.getFirst()));
+      }
+    }
+    return found;
   }
 
   /**

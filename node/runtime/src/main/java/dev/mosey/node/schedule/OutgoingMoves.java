@@ -25,6 +25,7 @@ import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.DirectoryOrigin;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -51,6 +52,9 @@ final class OutgoingMoves {
   /** The kernel's figure for pressure is an average over so long. */
   private static final long PRESSURE_MILLIS = 10_000;
 
+  private static final Duration RETURN_WINDOW = Duration.ofSeconds(30);
+  private static final Duration RETURN_BACK_OFF_MAX = Duration.ofHours(1);
+
   private final NodeName self;
   private final ScheduleSettings settings;
   private final MoveLedger ledger;
@@ -60,6 +64,15 @@ final class OutgoingMoves {
 
   /** Those that declined the balancer, and may still take what must leave here. */
   private final BackOff<NodeName> declining;
+
+  /**
+   * Tasks that came back right after they had left, as they do when the target cannot restore them.
+   */
+  private final BackOff<ProcessId> returning;
+
+  private final Map<ProcessId, Departed> departed = new HashMap<>();
+
+  private record Departed(int incarnation, long atMillis) {}
 
   private final Map<ProcessId, Moving> moving = new LinkedHashMap<>();
   private Map<ProcessId, GuestView> guests = Map.of();
@@ -104,6 +117,7 @@ final class OutgoingMoves {
     this.audit = new Audit(ledger);
     this.processes = new BackOff<>(settings.backOff(), settings.backOffMax());
     this.targets = new BackOff<>(settings.backOff(), settings.backOffMax());
+    this.returning = new BackOff<>(RETURN_WINDOW, RETURN_BACK_OFF_MAX);
     this.declining = new BackOff<>(settings.backOff(), settings.backOffMax());
   }
 
@@ -152,6 +166,7 @@ final class OutgoingMoves {
       Times now) {
     costs.write(now.boot());
     keepUnderWay(picture, now);
+    noteReturns(now.boot());
     Map<NodeName, NodeState> states = picture.believed(now.boot());
     NodeState own = states.get(self);
     if (own != null) {
@@ -191,6 +206,18 @@ final class OutgoingMoves {
     }
     stays = staying;
     return decision.departures();
+  }
+
+  /** A refused restore uses up one incarnation, and the start from the queue another. */
+  private void noteReturns(long bootMillis) {
+    departed.values().removeIf(left -> bootMillis - left.atMillis() > RETURN_WINDOW.toMillis());
+    for (GuestView guest : guests.values()) {
+      Departed left = departed.get(guest.id());
+      if (left != null && guest.incarnation() > left.incarnation() + 1) {
+        departed.remove(guest.id());
+        returning.failed(guest.id(), bootMillis);
+      }
+    }
   }
 
   /** What a move of this process to each of the others would bring; nothing when it isn't here. */
@@ -299,7 +326,7 @@ final class OutgoingMoves {
         guest.spec().movesBy(),
         guest.spec().lock(),
         SETTLED.contains(guest.phase()) && !moving.containsKey(guest.id()),
-        processes.holds(guest.id(), now.boot()),
+        processes.holds(guest.id(), now.boot()) || returning.holds(guest.id(), now.boot()),
         guest.spec().on(),
         not,
         busyCores(guest, resident),
@@ -374,6 +401,10 @@ final class OutgoingMoves {
       if (setup != null) {
         costs.measured(departure.target(), setup, Instant.ofEpochMilli(now.wall()));
       }
+      GuestView left = guests.get(outcome.id());
+      if (left != null && ended.automatic()) {
+        departed.put(outcome.id(), new Departed(left.incarnation(), now.boot()));
+      }
       Map<ProcessId, GuestView> rest = new TreeMap<>(guests);
       rest.remove(outcome.id());
       guests = rest;
@@ -381,7 +412,10 @@ final class OutgoingMoves {
       failed++;
       processes.failed(outcome.id(), now.boot());
       boolean declined = outcome.target() != null && outcome.pauseMillis() == 0;
-      (ended.automatic() && declined ? declining : targets).failed(departure.target(), now.boot());
+      if (outcome.stays() != StayReason.CANNOT_MOVE) {
+        (ended.automatic() && declined ? declining : targets)
+            .failed(departure.target(), now.boot());
+      }
       picture.underway().remove(outcome.id());
     }
     MoveView line = line(outcome, departure, now);

@@ -370,6 +370,7 @@ public final class Scheduler {
       parts.home().accept(new BooksCommand.Place(assignments));
     }
     placing.hopeless(picture).forEach(parts.home());
+    placing.withoutSuitableHost(picture).forEach(parts.home());
     placing
         .wishes(picture, now())
         .forEach(

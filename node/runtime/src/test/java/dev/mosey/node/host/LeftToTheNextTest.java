@@ -74,7 +74,8 @@ class LeftToTheNextTest {
         !runs,
         exit == null && !runs ? FrozenBy.MEMORY : null,
         null,
-        0);
+        0,
+        null);
   }
 
   private static byte[] golden(String name, byte[] now) throws IOException {

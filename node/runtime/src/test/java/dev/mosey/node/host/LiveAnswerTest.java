@@ -22,9 +22,10 @@ class LiveAnswerTest {
   void anImageThatIsOfNoUseHereMayBeGoodElsewhereButAStaleOneNowhere() {
     assertThat(LiveAnswer.of("lost its processor is of another kind"))
         .isEqualTo(
-            new LiveAnswer.NotStarted(RefusalCode.NOT_ABLE, "its processor is of another kind"));
+            new LiveAnswer.NotStarted(
+                RefusalCode.RESTORE_FAILED, "its processor is of another kind"));
     assertThat(LiveAnswer.of("stale /f was changed"))
-        .isEqualTo(new LiveAnswer.NotStarted(RefusalCode.NO_IMAGE, "/f was changed"));
+        .isEqualTo(new LiveAnswer.NotStarted(RefusalCode.IMAGE_STALE, "/f was changed"));
   }
 
   @Test

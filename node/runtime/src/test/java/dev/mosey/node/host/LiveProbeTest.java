@@ -10,10 +10,11 @@ class LiveProbeTest {
   void saysWhyNotAndWhatCuresIt() {
     assertThat(LiveProbe.read("able\n").isAble()).isTrue();
     assertThat(LiveProbe.read("able\t4.1.1\n").criu()).isEqualTo("4.1.1");
+    assertThat(LiveProbe.read("able\t4.1.1\t832\n").kind().xsaveBytes()).isEqualTo(832);
     assertThat(LiveProbe.read("unable\tno namespaces\tsysctl -w x=1\n"))
-        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null));
+        .isEqualTo(new LiveProbe("no namespaces", "sysctl -w x=1", null, 0));
     assertThat(LiveProbe.read("unable\tit stands still\t\n"))
-        .isEqualTo(new LiveProbe("it stands still", null, null));
+        .isEqualTo(new LiveProbe("it stands still", null, null, 0));
     assertThat(LiveProbe.read("").isAble()).isFalse();
   }
 

@@ -189,7 +189,8 @@ final class ProcessFixture implements AutoCloseable {
             false,
             null,
             Map.of(),
-            0);
+            0,
+            null);
     HandedOver.Carried carried =
         new HandedOver.Carried(guest, kept, OutputEnds.NONE, List.of(), null);
     process =

@@ -1,0 +1,88 @@
+package dev.mosey.node.home;
+
+import dev.mosey.policy.home.Job;
+import dev.mosey.policy.home.TaskState;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.wire.Report;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Tells the user about failed checkpoints, and about work that a task has done twice. */
+final class RecoveryNotes {
+  private RecoveryNotes() {}
+
+  /** Returns the note of a task, or null. The task and the guest may be null. */
+  static String of(JobSpec spec, TaskState task, Report.Guest guest) {
+    return join(
+        task == null ? null : repetition(spec, task),
+        guest == null ? null : failure(guest.checkpointFailure()));
+  }
+
+  /** Returns the note of an array in which a task has repeated work, or null. */
+  static String ofArray(String id, Job job) {
+    List<TaskState> repeated =
+        job.elements().stream().filter(task -> repetition(job.spec(), task) != null).toList();
+    if (repeated.isEmpty()) {
+      return null;
+    }
+    TaskState first = repeated.getFirst();
+    return (repeated.size() == 1 ? "" : repeated.size() + " tasks repeated work, for example ")
+        + id
+        + "."
+        + job.indexOf(first.position())
+        + " "
+        + repetition(job.spec(), first);
+  }
+
+  /** Joins the parts that are not null; returns null if there are none. */
+  static String join(String... parts) {
+    String line = Stream.of(parts).filter(Objects::nonNull).collect(Collectors.joining("; "));
+    return line.isEmpty() ? null : line;
+  }
+
+  private static String repetition(JobSpec spec, TaskState task) {
+    for (TaskState.Attempt attempt : task.attempts().reversed()) {
+      Long from = attempt.resumedFromMillis();
+      if (attempt.interruption() == null) {
+        return null;
+      }
+      if (from == null || from > 0 && attempt.interruption() == TaskState.Interruption.SAVED) {
+        continue;
+      }
+      String cause = " (" + attempt.why() + ")";
+      if (from == 0) {
+        return "restarted from the beginning"
+            + cause
+            + (spec.staging() == null
+                ? "; files that the interrupted run had changed were not rolled back"
+                : "");
+      }
+      return "resumed from its checkpoint of "
+          + time(from)
+          + cause
+          + (spec.staging() == null
+              ? "; changes to files after that time may have been applied twice"
+              : "");
+    }
+    return null;
+  }
+
+  private static String failure(Report.CheckpointFailure failure) {
+    if (failure == null) {
+      return null;
+    }
+    String what =
+        failure.count() == 1
+            ? "a checkpoint failed at "
+            : failure.count() + " checkpoints failed, the last at ";
+    return what + time(failure.atMillis()) + ": " + failure.why();
+  }
+
+  private static Instant time(long epochMillis) {
+    return Instant.ofEpochMilli(epochMillis).truncatedTo(ChronoUnit.SECONDS);
+  }
+}

@@ -25,11 +25,13 @@ class PackageIT {
   void itHasAllOfTheDistributionAndRunsOnItsOwnJava() throws IOException {
     try (mosey) {
       mosey.run(Duration.ofSeconds(150), script.toString(), "--draft").ok();
-      Path unpacked = made("mosey-*");
+      Path unpacked = made("mosey-*[0-9]");
       mosey.run(unpacked.resolve("bin/mosixd").toString(), "start", "--name", "alpha").ok();
       assertThat(mosey.daemon("alpha").info().command())
           .hasValue(unpacked.resolve("lib/java/bin/java").toString());
 
+      assertThat(mosey.json("features", "alpha").path("items").path(0).path("live").asText())
+          .isEqualTo("any program moves here");
       String deb = made("mosey_*.deb").toString();
       assertThat(mosey.run("dpkg-deb", "--field", deb, "Package", "Depends").ok().out())
           .contains("Package: mosey\n")
@@ -65,7 +67,7 @@ class PackageIT {
       return files
           .filter(file -> !Files.isDirectory(file))
           .map(file -> built.relativize(file).toString())
-          .filter(name -> !name.matches("lib/cache/.*|lib/node/native/(criu/|librocksdb).*"))
+          .filter(name -> !name.matches("lib/cache/.*|lib/node/native/librocksdb.*"))
           .map(name -> "usr/lib/mosey/" + name.replaceFirst("(/man1/.*\\.1)$", "$1.gz"))
           .toList();
     }
@@ -78,7 +80,8 @@ class PackageIT {
         mkdir there && tar -xJf %s -C there && mount --bind there there
         mount -o remount,bind,ro there && ! touch there/file 2>/dev/null
         PATH=$(echo $PWD/there/mosey-*/bin):$PATH
-        mosixd start && mosq submit --wait -- true && mosixd restart && mosq list && mosixd stop
+        mosixd start && mosq submit --wait -- true && mosixd restart && mosq list
+        mosq submit --move live -- sleep 5 && migrate last checkpoint && mosixd stop
         """
             .formatted(made("mosey-*.tar.xz"));
     mosey.run(Duration.ofMinutes(5), "unshare", "-m", "sh", "-ec", line).ok();
@@ -90,10 +93,19 @@ class PackageIT {
   @Timeout(value = 60, unit = TimeUnit.MINUTES)
   void itIsInstalledUpgradedRemovedAndPurgedInRealSystems() throws IOException {
     try (mosey) {
-      mosey.run(Duration.ofMinutes(15), script.toString()).ok();
+      String warnings = mosey.run(Duration.ofMinutes(15), script.toString()).ok().err();
       Path deb = made("mosey_*.deb");
       assertThat(Files.size(deb)).isLessThan(BYTES_MOST);
       assertThat(Files.size(made("mosey-*.tar.xz"))).isLessThan(BYTES_MOST);
+      String archive = made("mosey-*.tar.xz").toString();
+      assertThat(mosey.run("tar", "-xOf", archive, "--wildcards", "*/licenses/SOURCES").ok().out())
+          .contains("criu=4", "glibc=");
+      // Some Debian mirrors serve no source packages.
+      if (!warnings.contains("do not distribute the packages without the source packages")) {
+        assertThat(mosey.run("tar", "-tf", made("mosey-*-criu-sources.tar").toString()).ok().out())
+            .containsPattern("criu_4.*orig")
+            .containsPattern("glibc_.*orig");
+      }
       theArchiveRunsFromWhereNobodyCanWrite();
       mosey.run(Duration.ofMinutes(5), "lintian", "--fail-on", "error", deb.toString()).ok();
       String life = getClass().getResource("debian-systems.sh").getPath();

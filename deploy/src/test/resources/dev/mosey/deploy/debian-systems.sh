@@ -77,7 +77,8 @@ in_a_chroot() {
 }
 
 boot() {
-  systemd-nspawn -q -b -D "$PWD/$suite" --private-network --register=no --keep-unit -M "mosey-$suite" >"$suite.console" 2>&1 </dev/null &
+  # The container's seccomp filter and read-only /proc/sys would prevent live migration, unlike a real machine.
+  SYSTEMD_SECCOMP=0 SYSTEMD_NSPAWN_API_VFS_WRITABLE=yes systemd-nspawn -q -b -D "$PWD/$suite" --private-network --register=no --keep-unit -M "mosey-$suite" >"$suite.console" 2>&1 </dev/null &
   booted=$!
   await inside systemctl is-active multi-user.target
 }
@@ -88,6 +89,9 @@ with_systemd() {
   inside dpkg --force-unsafe-io -i /srv/mosey.deb || fail "can't be installed"
   await as_mosey mosctl status
   [ "$(as_mosey 'mosq submit --wait -- sh -c "id -un" >/dev/null && mosq logs last')" = mosey ] || fail "a job is not the service's user"
+  as_mosey 'mosq submit --move live -- sh -c "echo started; until [ -e resumed ]; do sleep 0.1; done; rm resumed"'
+  await as_mosey 'mosq logs last | grep -q started'
+  as_mosey 'migrate last freeze && migrate last continue && touch resumed && mosq wait last' || fail "live migration does not work"
   # Another account's own nodes beside the service.
   inside useradd -m ann
   [ "$(inside runuser -l ann -c 'mosixd start >&2 && mosq submit --wait -- id -un >/dev/null && mosq logs last && mosixd stop >&2')" = ann ] || fail "no nodes of one's own beside the service"

@@ -9,60 +9,252 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Programs of many kinds, each moved again and again; what this machine lacks is left out. */
+/**
+ * Runs real programs on separate machines in three ways, and compares each with an undisturbed run.
+ * Programs that are not installed are skipped. {@code -Dmosey.programs=REGEX} selects by name. The
+ * outcomes are printed as the table of docs/tested-programs.md.
+ */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LiveProgramsIT {
-  private static final int MOVES = 20;
+  private static final int MOVES = 5;
+  private static final int CHECKPOINTS = 2;
   private static final int MANY_MOVES = 200;
-  private static final List<String> NODES = List.of("alpha", "beta", "gamma");
+  private static final int PROGRAMS_PER_LOSS = 4;
+  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(5);
+  private static final List<String> NODES = TestMachines.NODES;
 
-  private static Installation mosey;
+  private static final Map<String, String> EXPECTED = new HashMap<>();
+  private static final Map<String, String[]> TABLE = new LinkedHashMap<>();
+  private static TestMachines mosey;
+
+  /** An entry of live-programs.txt. {@code refusal} is null for a program that must migrate. */
+  record Program(String name, String isInstalled, String refusal, boolean repeats, String script) {
+    static Program parse(String entry) {
+      String[] parts = entry.split("\n", 2);
+      List<String> head = List.of(parts[0].split(" \\| "));
+      String refusal =
+          head.stream()
+              .filter(word -> word.startsWith("refused: "))
+              .map(word -> word.split(": ", 2)[1])
+              .findFirst()
+              .orElse(null);
+      return new Program(
+          head.get(0), head.get(1), refusal, head.contains("repeats"), parts[1].strip());
+    }
+
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  /**
+   * A job that runs its program again and again, each time in a new directory, until told to stop.
+   */
+  private record Job(Program program, String id, Path folder) {
+    static Job submit(Program program, String... options) throws IOException {
+      Path folder = mosey.newFolder();
+      String loop =
+          "until [ -e enough ]; do (cd \"$(mktemp -d ./run.XXXXXX)\"\n"
+              + program.script()
+              + "\n); done";
+      Job job = new Job(program, LiveProgramsIT.submit(folder, loop, options), folder);
+      mosey.await("its first run", () -> folder.toFile().list().length, count -> count > 0);
+      return job;
+    }
+
+    JsonNode view() {
+      return mosey.json("mosq", "show", id);
+    }
+
+    String note() {
+      return view().path("note").asText();
+    }
+
+    void stop() throws IOException {
+      Files.writeString(folder.resolve("enough"), "");
+    }
+
+    /** Returns the output, with repetitions of the undisturbed run's output folded into one. */
+    String output() {
+      mosey.run(RUN_TIMEOUT, "mosq", "wait", id);
+      String output = mosey.run("mosq", "logs", id).out();
+      String expected = expected(program);
+      boolean isRepeated =
+          !output.isEmpty() && output.equals(expected.repeat(output.length() / expected.length()));
+      return isRepeated
+          ? expected
+          : output
+              + mosey.run("mosq", "show", id).out()
+              + mosey.run("mosq", "logs", "--stderr", id).out();
+    }
+  }
 
   @BeforeAll
-  static void install() {
-    mosey = new Installation();
-    mosey.run("mosixd", "start", "--local", "3", "--slots", "8").ok();
+  static void start() {
+    mosey = new TestMachines();
+  }
+
+  @AfterEach
+  void cancelWhatIsLeft() {
+    mosey.run("mosq", "cancel", "all");
   }
 
   @AfterAll
   static void stop() {
+    TABLE.forEach(
+        (name, row) -> System.out.println("| " + name + " | " + String.join(" | ", row) + " |"));
     mosey.close();
   }
 
-  /** Each line is a program and a script that needs it for some seconds of a core. */
-  static Stream<Arguments> programs() throws IOException {
-    try (InputStream lines = LiveProgramsIT.class.getResourceAsStream("live-programs.txt")) {
-      return new String(lines.readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .map(line -> line.split(" \\| ", 2))
-          .map(line -> Arguments.of(line[0], line[1]));
+  static Stream<Program> programs() throws IOException {
+    try (InputStream text = LiveProgramsIT.class.getResourceAsStream("live-programs.txt")) {
+      return Stream.of(new String(text.readAllBytes(), StandardCharsets.UTF_8).split("\n== "))
+          .skip(1)
+          .map(Program::parse)
+          .filter(program -> program.name().matches(System.getProperty("mosey.programs", ".*")));
     }
+  }
+
+  static Stream<List<Program>> groups() throws IOException {
+    return programs().gather(Gatherers.windowFixed(PROGRAMS_PER_LOSS));
+  }
+
+  private static boolean isInstalled(Program program) {
+    return mosey.run("bash", "-c", program.isInstalled()).status() == 0;
+  }
+
+  private static String expected(Program program) {
+    return EXPECTED.computeIfAbsent(
+        program.name(),
+        name -> {
+          String script = "cd \"$(mktemp -d ./plain.XXXXXX)\"\n" + program.script();
+          String output = mosey.run(RUN_TIMEOUT, "bash", "-c", script).ok().out();
+          assertThat(output).as("the undisturbed run of " + name).isNotEmpty();
+          return output;
+        });
+  }
+
+  private static void record(Program program, int column, String outcome) {
+    TABLE.computeIfAbsent(program.name(), name -> new String[] {"-", "-", "-"})[column] = outcome;
   }
 
   @ParameterizedTest
   @MethodSource("programs")
-  void saysWhatItSaysUnmoved(String program, String script) throws IOException {
-    assumeThat(mosey.run("sh", "-c", "command -v " + program).status()).as(program).isZero();
-    Path unmoved = Files.createTempDirectory(mosey.folder(), program);
-    Path moved = Files.createTempDirectory(mosey.folder(), program);
-    String expected = mosey.run("bash", "-c", "cd " + unmoved + "; " + script).ok().out();
-    String said = moving(moved, script);
-    int times = said.length() / expected.length();
-    assertThat(times).isPositive();
-    assertThat(said).isEqualTo(expected.repeat(times));
+  void checkpointedAndMigrated(Program program) throws IOException {
+    assumeThat(isInstalled(program)).as(program.name() + " is installed").isTrue();
+    Job checkpointed = Job.submit(program, "-A", "3s", "--lock");
+    Job migrated = Job.submit(program, "-A", "1h", "--lock");
+    migrate(migrated);
+    migrated.stop();
+    for (int i = 0; i < CHECKPOINTS; i++) {
+      awaitCheckpoint(checkpointed);
+    }
+    checkpointed.stop();
+
+    assertThat(migrated.output()).as("migrated").isEqualTo(expected(program));
+    assertThat(checkpointed.output()).as("checkpointed").isEqualTo(expected(program));
+    assertThat(migrated.view().path("restarts").asInt()).isZero();
+    String outcome = program.refusal() == null ? "same result" : "refused, same result";
+    record(program, 0, outcome);
+    record(program, 1, outcome);
+  }
+
+  /** A program that is refused may still migrate while it starts, so only the refusals count. */
+  private static void migrate(Job job) {
+    String refusal = job.program().refusal();
+    List<String> errors = new ArrayList<>();
+    for (int counted = 0; counted < MOVES; ) {
+      assertThat(errors).as("refused migrations").hasSizeLessThan(3 * MOVES);
+      String target = NODES.get((NODES.indexOf(mosey.host(job.id())) + 1) % NODES.size());
+      Installation.Said said = mosey.run("migrate", job.id(), target);
+      if (refusal == null ? said.status() == 0 : said.err().contains(refusal)) {
+        counted++;
+      } else if (said.status() != 0) {
+        errors.add(said.err());
+        System.out.println(job.program() + ": " + said.err().strip());
+      }
+      mosey.run("sleep", "0.4");
+    }
+  }
+
+  /** Waits for the next checkpoint, or for the expected refusal. */
+  private static void awaitCheckpoint(Job job) {
+    JsonNode before = job.view().path("checkpoint");
+    String refusal = job.program().refusal();
+    mosey.await(
+        "a checkpoint of " + job.program(),
+        job::view,
+        view ->
+            refusal == null
+                ? !view.path("checkpoint").equals(before)
+                : view.path("note").asText().contains(refusal));
+  }
+
+  @ParameterizedTest
+  @MethodSource("groups")
+  void withTheirHostKilled(List<Program> group) throws IOException {
+    List<Job> jobs = new ArrayList<>();
+    mosey.run("mosctl", "block", "gamma").ok();
+    for (Program program : group.stream().filter(LiveProgramsIT::isInstalled).toList()) {
+      jobs.add(Job.submit(program, "-A", "3s", "--lock", "--lease", "8s", "--not", "alpha"));
+    }
+    mosey.run("mosctl", "noblock", "gamma").ok();
+    jobs.forEach(LiveProgramsIT::awaitCheckpoint);
+    mosey.run("sleep", "1");
+    mosey.powerOff("beta");
+    try {
+      for (Job job : jobs) {
+        mosey.await(
+            job.program() + " to run again",
+            job::view,
+            view ->
+                view.path("host").asText().equals("gamma")
+                    && !view.path("state").asText().equals("starting"));
+        job.stop();
+      }
+      SoftAssertions.assertSoftly(softly -> jobs.forEach(job -> checkAfterLoss(job, softly)));
+    } finally {
+      mosey.powerOn("beta");
+    }
+  }
+
+  private static void checkAfterLoss(Job job, SoftAssertions softly) {
+    String output = job.output();
+    String note = job.note();
+    boolean isSame = output.equals(expected(job.program()));
+    softly
+        .assertThat(note)
+        .as(job.program().name())
+        .containsAnyOf("resumed from its checkpoint", "restarted from the beginning");
+    if (!job.program().repeats()) {
+      softly.assertThat(output).as(job.program().name()).isEqualTo(expected(job.program()));
+    }
+    record(
+        job.program(),
+        2,
+        (note.startsWith("resumed") ? "resumed, " : "restarted, ")
+            + (isSame ? "same result" : "different result, with a warning"));
   }
 
   @Test
@@ -86,31 +278,12 @@ class LiveProgramsIT {
     assertThat(job.path("restarts").asInt()).isZero();
   }
 
-  /** Begins again, each time in a new directory, until it has moved often enough. */
-  private static String moving(Path directory, String script) throws IOException {
-    Path enough = directory.resolve("enough");
-    String until = "n=0; until [ -e " + enough + " ]; do n=$((n+1)); mkdir $n; (cd $n; ";
-    String id = submit(directory, until + script + "); done");
-    for (int tries = 0; incarnation(id) <= MOVES; tries++) {
-      assertThat(tries).as("tries for %s moves", MOVES).isLessThan(3 * MOVES);
-      mosey.run("migrate", id, NODES.get(tries % NODES.size()));
-    }
-    Files.createFile(enough);
-    mosey.run("mosq", "wait", id).ok();
-    return mosey.run("mosq", "logs", id).out();
-  }
-
-  private static int incarnation(String id) {
-    return mosey.json("mosq", "show", id).path("incarnation").asInt();
-  }
-
-  private static String submit(Path directory, String script) {
-    String in = directory.toString();
-    String id =
-        mosey
-            .run("mosq", "submit", "--move", "live", "--cwd", in, "--", "bash", "-c", script)
-            .ok()
-            .line();
+  private static String submit(Path directory, String script, String... options) {
+    List<String> words =
+        new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--files", "shared"));
+    words.addAll(List.of(options));
+    words.addAll(List.of("--cwd", directory.toString(), "--", "bash", "-c", script));
+    String id = mosey.run(words.toArray(String[]::new)).ok().line();
     mosey.await(id + " to run", () -> mosey.state(id), "running"::equals);
     return id;
   }

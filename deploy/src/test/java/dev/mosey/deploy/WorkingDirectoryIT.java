@@ -15,8 +15,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock(TestMachines.SHARED)
 class WorkingDirectoryIT {
   private static final String CONFINED =
-      "only alpha can run this job: /home/user/project is not shared with beta, gamma; to use other"
-          + " nodes, send the files with --in and --out";
+      "only alpha has this job's files: /home/user/project is not shared with beta, gamma; to use"
+          + " other nodes, submit from a shared directory, send the files with mosq submit --in";
 
   private static TestMachines mosey;
 
@@ -65,7 +65,7 @@ class WorkingDirectoryIT {
     Said submitted = inProject(sbatch + " --parsable --hold -o /dev/null --wrap true").ok();
     String id = submitted.line();
 
-    assertThat(submitted.err()).contains(CONFINED);
+    assertThat(submitted.err()).contains(CONFINED, "MOSEY_FILES=local").doesNotContain("--files");
     assertThat(mosey.run("mosq", "why", id).ok().out()).contains(CONFINED);
     assertThat(mosey.run("mosq", "why", id, "beta").ok().out())
         .contains("its /home/user/project is not the same directory as on alpha");

@@ -90,10 +90,11 @@ public final class DirectoryRules {
     return Optional.of(
         "only "
             + origin.node()
-            + " can run this job: "
+            + " has this job's files: "
             + notShared(origin.path(), lost)
-            + "; to use other nodes, send the files with --in and --out, submit from a shared"
-            + " directory, or pass --files local");
+            + "; to use other nodes, submit from a shared directory, send the files with mosq"
+            + " submit --in and --out, or use each node's own files with "
+            + localFilesOption(spec));
   }
 
   /**
@@ -113,8 +114,14 @@ public final class DirectoryRules {
     }
     return Optional.of(
         notShared(path, others)
-            + ", so the job uses the files that it finds there; --files local turns this warning"
-            + " off");
+            + ", so the job uses the files that it finds there; "
+            + localFilesOption(spec)
+            + " turns this warning off");
+  }
+
+  /** The Slurm commands have no {@code --files} option. */
+  private static String localFilesOption(JobSpec spec) {
+    return spec.slurm() == null ? "--files local" : "MOSEY_FILES=local";
   }
 
   private static String notShared(String cwd, List<Exclusion> nodes) {

@@ -12,12 +12,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* In rising order of what the job can do to the file. The numbers are stored in images. */
+/* In rising order of what the job can do to the file. LISTED is a directory that it lists or is in. Images store the numbers. */
 enum use { LIBRARY, READ, LISTED, APPENDED, EXTENDED, READ_AND_EXTENDED, OVERWRITTEN, MAPPED_WRITABLE, USES };
 
 /* A larger file is hashed at its start and end only. A write to a mapped file leaves no timestamp, so all of it is hashed. */
@@ -104,7 +105,20 @@ static void forget_records(void) {
   CLEAR(records);
 }
 
-void files_write_notes(FILE *notes, const struct snapshot *snapshot) {
+/* After a chdir, relative paths must lead to the same files. The node has already checked the job's own directory. */
+static void add_current_directory(pid_t pid, const char *job_directory) {
+  char path[PATH_MAX];
+  ssize_t size = readlink(format("/proc/%d/cwd", pid), path, sizeof path - 1);
+  if (size <= 0) return;
+  path[size] = 0;
+  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, "/tmp") == 0 || strcmp(path, "/var/tmp") == 0 || is_of_system(path);
+  if (!is_on_every_machine && !(job_directory && is_below(path, job_directory))) add(path, LISTED);
+}
+
+void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char *job_directory) {
+  EACH(mapping, snapshot->mappings) {
+    if (mapping == snapshot->mappings.items || mapping[-1].pid != mapping->pid) add_current_directory(mapping->pid, job_directory);
+  }
   EACH(descriptor, snapshot->descriptors) {
     if (descriptor->is_deleted) continue; /* CRIU puts a deleted file into the image. */
     if (S_ISREG(descriptor->file.st_mode)) add(descriptor->path, use_of(descriptor));
@@ -170,7 +184,6 @@ static bool has_same_content(const struct record *record, const struct stat *fil
 /* The file is the one of the checkpoint, but has been touched since. Returns whether the job can resume over it. */
 static bool tolerates_change(struct record *record, const struct stat *file) {
   bool has_grown = file->st_size > record->size;
-  if (record->use == LISTED) return true;
   /* Other programs may append to such a file as well, so it is never cut back. */
   if (record->use == APPENDED || (record->use <= READ && has_same_content(record, file))) {
     criu_accept_any_size(record->path);
@@ -195,10 +208,10 @@ static const char *check(struct record *record, const char *directory, bool *is_
   /* The working directory is known to be shared, even where a file system invents its own inode numbers. */
   bool is_same_file = record->is_legacy || file.st_ino == record->inode || (directory && is_below(record->path, directory));
   bool looks_unchanged = file.st_size == record->size && is_same_time(nanos(file.st_mtim), record->modified_ns);
-  if (looks_unchanged && record->use != MAPPED_WRITABLE && record->use != LISTED && (record->is_legacy || record->use <= READ)) return NULL;
+  if (record->use == LISTED) return is_same_file ? NULL : format("%s is not the directory that the job was using", record->path);
+  if (looks_unchanged && record->use != MAPPED_WRITABLE && (record->is_legacy || record->use <= READ)) return NULL;
   if (!is_same_file && !looks_unchanged)
     return is_equal_copy(record, &file) ? NULL : format("%s is not the file that the job was using", record->path);
-  if (record->use == LISTED && !is_same_file) return format("%s is not the directory that the job was reading", record->path);
   bool is_unchanged = looks_unchanged && (record->hash == NO_HASH || has_same_content(record, &file));
   if (is_unchanged || tolerates_change(record, &file)) return NULL;
   *is_stale = is_same_file && record->use > READ;

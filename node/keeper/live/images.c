@@ -202,7 +202,7 @@ static bool write_notes(const struct wish *wish, const char *directory, const st
   EACH(pid, image->stopped.pids) fprintf(file, "stopped %d\n", *pid);
   waits_write_notes(file);
   attributes_write_notes(file, snapshot);
-  files_write_notes(file, snapshot);
+  files_write_notes(file, snapshot, wish->directory);
   scratch_write_notes(file, snapshot, image->started_ns, wish->directory);
   bool written = (!request.carries_libraries || libraries_write(file, directory, snapshot, request.older)) && !ferror(file);
   return fclose(file) == 0 && written;

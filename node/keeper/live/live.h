@@ -129,7 +129,7 @@ const char *attributes_restore(void);
 
 /* files.c: is_stale is set if the job has changed a file since, so that no machine can restore the image */
 
-void files_write_notes(FILE *notes, const struct snapshot *snapshot);
+void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char *job_directory);
 bool files_read_note(char *words);
 bool files_read_legacy_note(const char *words);
 const char *files_restore(const char *shared_directory, bool *is_stale);

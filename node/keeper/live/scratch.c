@@ -2,7 +2,8 @@
  * Finds files in /tmp and /var/tmp that a job has written and closed, and may open again. These stay on the machine.
  *
  * Without privileges, Linux does not tell who wrote a file. A file counts as the job's if it belongs to the job's user,
- * has changed since the job started, and its path is in the job's memory. The job then resumes only where that file is.
+ * has changed since the job started, and either its path is in the job's memory or its name has one of the job's process
+ * ids. The job then resumes only where that file is.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -85,6 +86,18 @@ static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
   return scanned;
 }
 
+/* A shell builds a name such as /tmp/part.$$ anew for each command, so the path is not in its memory. */
+static bool is_named_after_process(const char *path, const struct snapshot *snapshot) {
+  char *rest;
+  for (const char *at = path; (at = strpbrk(at, "0123456789")); at = rest) {
+    long number = strtol(at, &rest, 10);
+    EACH(mapping, snapshot->mappings) {
+      if (mapping->pid == number) return true;
+    }
+  }
+  return false;
+}
+
 static void forget_found(void) {
   EACH(file, found) free(file->path);
   CLEAR(found);
@@ -94,6 +107,9 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
   started_ns = job_started_ns;
   directory = working_directory;
   for (size_t i = 0; i < LENGTH(DIRECTORIES); i++) list_recent(DIRECTORIES[i]);
+  EACH(entry, recent) {
+    if (is_named_after_process(*entry, snapshot)) consider(*entry, *entry + strlen(*entry));
+  }
   size_t scanned = 0;
   EACH(mapping, snapshot->mappings) {
     bool is_small = mapping->to - mapping->from <= MAPPING_BYTES_MAX || strcmp(mapping->path, "[heap]") == 0;
@@ -129,7 +145,7 @@ const char *scratch_check(void) {
   EACH(expected, found) {
     struct stat file;
     if (!why && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode))
-      why = format("the job has written %s, which is not on this machine; files in $TMPDIR migrate with the job", expected->path);
+      why = format("the job may need %s, which was written on its previous host; only files in $TMPDIR migrate with the job", expected->path);
   }
   forget_found();
   return why;

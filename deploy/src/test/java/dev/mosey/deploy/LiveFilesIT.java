@@ -249,10 +249,30 @@ class LiveFilesIT {
     job.start("f=$(mktemp /tmp/part.XXXXXX); echo 1 >>$f; ready; echo 2 >>$f; cat $f").save();
 
     assertThat(job.restore("beta"))
-        .startsWith("lost the job has written /tmp/part.")
+        .startsWith("lost the job may need /tmp/part.")
         .contains("$TMPDIR");
     assertThat(job.restore("alpha")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("1\n2\n");
+  }
+
+  @Test
+  void aFileInTmpThatIsNamedAfterAProcessOfTheJobKeepsTheJobOnItsMachine() throws IOException {
+    job.start("(echo 1 >/tmp/chunk$$.1); ready; cat /tmp/chunk$$.*").save();
+
+    assertThat(job.restore("beta")).startsWith("lost the job may need /tmp/chunk");
+    assertThat(job.restore("alpha")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("1\n");
+  }
+
+  @Test
+  void aProcessThatHasChangedToAnUnsharedDirectoryStaysOnItsMachine() throws IOException {
+    job.on("alpha", "mkdir ~/entered; echo alpha >~/entered/data").ok();
+    job.on("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
+    job.start("cd ~/entered; (cd \"$OLDPWD\"; ready); cat data").save();
+
+    assertThat(job.restore("beta")).endsWith("entered is not the directory that the job was using");
+    assertThat(job.restore("alpha")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("alpha\n");
   }
 
   @Test

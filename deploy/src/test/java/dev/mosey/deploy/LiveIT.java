@@ -413,7 +413,7 @@ class LiveIT {
     Installation.Said refused = mosey.run("migrate", id, "out");
 
     assertThat(refused.status()).isOne();
-    assertThat(refused.err()).contains("the job has written /tmp/part.");
+    assertThat(refused.err()).contains("the job may need /tmp/part.");
     assertThat(finish(id, folder)).isEqualTo("ready\n1\n");
     assertThat(host(id)).isEqualTo(host);
     assertThat(moves(id)).isZero();

@@ -70,6 +70,8 @@ public final class Diary {
           echo "$i $MOSEY_ID" >"$saved/next/i"
           while [ -d "$saved/next" ]; do mv "$saved/next" "$saved/commit"; done
           while [ -d "$saved/commit" ]; do rest 0.05; done
+          # The host notes the size of the output only after it has stored this directory.
+          for _ in $(seq 100); do [ ! -d "$saved/../committed" ] || rest 0.05; done
           note committed
         fi
         rest "$pause"

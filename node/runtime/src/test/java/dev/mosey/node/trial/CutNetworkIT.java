@@ -109,6 +109,9 @@ final class CutNetworkIT {
 
     List<String> own = Stream.of(alpha, host.jobs()).map(CutNetworkIT::runOne).toList();
 
+    // If the network came back within the lease, the task would resume in the same attempt.
+    host.jobs()
+        .await(abroad, "its lease to expire", job -> job.path("state").asText().equals("waiting"));
     network.mend(host.name());
     cluster.each(node -> node.awaitMembers(ALL));
     diary.release("mended");

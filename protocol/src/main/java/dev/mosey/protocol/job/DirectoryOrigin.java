@@ -43,7 +43,7 @@ public record DirectoryOrigin(
    */
   public record Exclusion(NodeName node, Verdict verdict) {}
 
-  /** What a node finds under the path of a working directory. */
+  /** The result of checking whether a node shares a job's working directory. */
   public enum Verdict {
     /** The submitter's directory. */
     SAME,

@@ -92,8 +92,8 @@ final class SubmitDirectoryCheck {
     }
     throw ApiException.refused(
         "no node could prove that it sees your directory " + path,
-        "send the files with --in and --out, submit from a shared directory, or pass --files"
-            + " local");
+        "submit from a shared directory, send the files with mosq submit --in and --out, or set"
+            + " MOSEY_FILES=local");
   }
 
   /** Returns null for a job that uses only a directory of its own. */

@@ -15,6 +15,10 @@
 enum { ORPHAN_RETRY_MS = 5 };
 
 void slot_flush(struct slot *slot) {
+  if (slot->hung_up) {
+    buffer_free(&slot->channel.out);
+    return;
+  }
   channel_flush(&slot->channel); /* a failure shows as its end, with what it still said */
   bool wants = buffer_size(&slot->channel.out) > 0;
   if (wants == slot->wants_write) return;
@@ -151,6 +155,7 @@ void slot_read(struct slot *slot) {
   if (fill == FILL_END && slot->state != RETIRING) {
     kill(slot->pid, SIGKILL);
     epoll_ctl(keeper.epoll, EPOLL_CTL_DEL, slot->channel.in_fd, NULL);
+    slot->hung_up = true;
   }
 }
 

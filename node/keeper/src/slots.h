@@ -23,6 +23,7 @@ struct slot {
   pid_t pid;
   struct channel channel;
   bool wants_write;
+  bool hung_up; /* the socket reached end of file and is no longer registered with epoll */
   uint64_t body;
   uint64_t lease_boot_ns; /* 0: needs none */
   int64_t kill_due_ms;    /* when the patience with a kill ends; 0: none under way */

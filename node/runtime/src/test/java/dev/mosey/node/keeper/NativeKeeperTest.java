@@ -315,6 +315,31 @@ class NativeKeeperTest extends KeeperContract {
     assertThat(run("true").exit().value()).as("the next").isZero();
   }
 
+  /** The keeper sees the closed socket first, and then has a frame for the dead warden. */
+  @Test
+  void aLeaseThatExpiresAfterItsWardenDiedLeavesOtherTasksRunning() {
+    String otherMark = Keeping.newMark();
+    Recorder other = run(Keeping.shell("exec sleep 300", otherMark).build());
+    Keeping.get(other.started);
+    Recorder leased = new Recorder();
+    KeeperBody body = keeper.spawn(Keeping.shell("exec sleep 300").build(), leased);
+    long warden =
+        ProcessHandle.of(Keeping.get(leased.started)).orElseThrow().parent().orElseThrow().pid();
+    long expiry = BootClock.system().millis() + 1500;
+    body.leaseUntil(expiry);
+    assertThat(run("true").exit().value()).as("the keeper has read the lease").isZero();
+    SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
+    awaitState("the keeper is stopped", keeperPid(), 'T');
+    SystemCalls.kill(warden, SystemCalls.SIGKILL);
+    Keeping.await("the lease has expired", () -> BootClock.system().millis() > expiry);
+
+    SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
+
+    leased.awaitKilled();
+    assertThat(run("true").exit().value()).as("the next task").isZero();
+    assertThat(Keeping.alive(otherMark)).as("the other task").hasSize(1);
+  }
+
   @Test
   void runsAThousandInARowAndSixtyFourAtOnceWithoutLeakingDescriptorsOrProcesses()
       throws InterruptedException {

@@ -196,9 +196,11 @@ static bool tolerates_change(struct record *record, const struct stat *file) {
 }
 
 /* The path leads to another file. A read-only copy with the same content is as good as the original. */
-static bool is_equal_copy(const struct record *record, const struct stat *file) {
-  bool is_sample_enough = is_hashed_whole(record) || record->use == LIBRARY || is_of_system(record->path);
-  return record->use <= READ && file->st_size == record->size && is_sample_enough && has_same_content(record, file);
+static bool is_equal_copy(const struct record *record, const struct stat *file, bool looks_unchanged) {
+  if (record->use > READ || file->st_size != record->size) return false;
+  if (record->hash == NO_HASH) return looks_unchanged; /* a program that may be executed but not read */
+  bool is_sample_enough = looks_unchanged || is_hashed_whole(record) || record->use == LIBRARY || is_of_system(record->path);
+  return is_sample_enough && has_same_content(record, file);
 }
 
 static const char *check(struct record *record, const char *directory, bool *is_stale) {
@@ -209,12 +211,11 @@ static const char *check(struct record *record, const char *directory, bool *is_
   bool is_same_file = record->is_legacy || file.st_ino == record->inode || (directory && is_below(record->path, directory));
   bool looks_unchanged = file.st_size == record->size && is_same_time(nanos(file.st_mtim), record->modified_ns);
   if (record->use == LISTED) return is_same_file ? NULL : format("%s is not the directory that the job was using", record->path);
+  if (!is_same_file) return is_equal_copy(record, &file, looks_unchanged) ? NULL : format("%s is not the file that the job was using", record->path);
   if (looks_unchanged && record->use != MAPPED_WRITABLE && (record->is_legacy || record->use <= READ)) return NULL;
-  if (!is_same_file && !looks_unchanged)
-    return is_equal_copy(record, &file) ? NULL : format("%s is not the file that the job was using", record->path);
   bool is_unchanged = looks_unchanged && (record->hash == NO_HASH || has_same_content(record, &file));
   if (is_unchanged || tolerates_change(record, &file)) return NULL;
-  *is_stale = is_same_file && record->use > READ;
+  *is_stale = record->use > READ;
   return format("%s was changed after the checkpoint", record->path);
 }
 

@@ -9,12 +9,14 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A live job resumes over the files that it had, or not at all. */
 class LiveFilesIT {
@@ -233,6 +235,31 @@ class LiveFilesIT {
     job.on("gamma", "echo new >~/data").ok();
     assertThat(job.restore("gamma")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("new\n");
+  }
+
+  /** Creates the same file on two machines, as {@code rsync -a} would. */
+  private void copyToAlphaAndBeta(String name) {
+    for (String machine : List.of("alpha", "beta")) {
+      job.on(machine, "echo same >~/%1$s; touch -d 2020-01-01 ~/%1$s".formatted(name)).ok();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {">>", "<>"})
+  void aJobNeverWritesToACopyOfItsFile(String redirection) throws IOException {
+    copyToAlphaAndBeta("copied");
+    job.start("exec 5" + redirection + "~/copied; ready; echo more >&5; tail -1 ~/copied").save();
+    assertThat(job.restore("beta")).startsWith("lost /home/user/copied is not the file");
+    assertThat(job.restore("alpha")).isEqualTo("up");
+    assertThat(job.finish()).isEqualTo("more\n");
+  }
+
+  @Test
+  void anInputWithTheSameSizeAndTimeButOtherContentIsRefused() throws IOException {
+    copyToAlphaAndBeta("input");
+    job.on("beta", "echo diff >~/input; touch -d 2020-01-01 ~/input").ok();
+    job.start("exec 5<~/input; ready; cat <&5").save();
+    assertThat(job.restore("beta")).startsWith("lost /home/user/input is not the file");
   }
 
   @Test

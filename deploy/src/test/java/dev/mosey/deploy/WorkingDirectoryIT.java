@@ -117,6 +117,24 @@ class WorkingDirectoryIT {
   }
 
   @Test
+  void theWarningForNamedNodesSaysWhatWillHappen() {
+    String dryRun = "mosq submit --dry-run --on ";
+    assertThat(inProject(dryRun + "alpha,beta --move live -- true").ok().err())
+        .contains("not shared with beta", "among other files if it migrates");
+    assertThat(inProject(dryRun + "alpha,beta -- true").ok().err())
+        .contains("not shared with beta")
+        .doesNotContain("migrates");
+    assertThat(mosey.on("alpha", "mkdir mine; cd mine; " + dryRun + "beta -- true").ok().err())
+        .contains("cannot run on beta until /home/user/mine exists there")
+        .doesNotContain("files that it finds");
+  }
+
+  @Test
+  void aDryRunSaysThatTheJobWouldStayOnOneMachine() {
+    assertThat(inProject("mosq submit --dry-run -- true").ok().err()).contains(CONFINED);
+  }
+
+  @Test
   void nodeLocalDirectoriesAreUsedWhenAskedFor() {
     String away = "mosq submit --follow --not alpha,gamma ";
     List<String> ways =

@@ -143,6 +143,7 @@ public final class Submit {
   }
 
   private int printDry(JsonValue result) {
+    sayNote(result);
     switch (run.mode()) {
       case JSON -> run.json(result);
       case QUIET -> run.out().println(result.text("node", "-"));

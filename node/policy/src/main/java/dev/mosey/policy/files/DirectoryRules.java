@@ -109,14 +109,28 @@ public final class DirectoryRules {
             .map(node -> new Exclusion(node, verdicts.getOrDefault(node, Verdict.UNKNOWN)))
             .filter(each -> each.verdict() != Verdict.SAME)
             .toList();
-    if (others.isEmpty()) {
-      return Optional.empty();
+    List<Exclusion> missing =
+        others.stream().filter(each -> each.verdict() == Verdict.MISSING).toList();
+    List<Exclusion> different = others.stream().filter(each -> !missing.contains(each)).toList();
+    List<String> warnings = new ArrayList<>();
+    if (!missing.isEmpty()) {
+      warnings.add(
+          "the job cannot run on "
+              + names(missing)
+              + " until "
+              + path
+              + " exists there; create it, or submit from another directory");
     }
-    return Optional.of(
-        notShared(path, others)
-            + ", so the job uses the files that it finds there; "
-            + localFilesOption(spec)
-            + " turns this warning off");
+    if (!different.isEmpty()) {
+      boolean mayChangeNodes = spec.movesBy().moves() && spec.on().size() - missing.size() > 1;
+      warnings.add(
+          notShared(path, different)
+              + ", so the job uses the files that it finds there"
+              + (mayChangeNodes ? ", and continues among other files if it migrates; " : "; ")
+              + localFilesOption(spec)
+              + " turns this warning off");
+    }
+    return warnings.stream().reduce((first, second) -> first + "; " + second);
   }
 
   /** The Slurm commands have no {@code --files} option. */
@@ -129,15 +143,18 @@ public final class DirectoryRules {
         nodes.stream()
             .map(Exclusion::verdict)
             .allMatch(verdict -> verdict == Verdict.DIFFERENT || verdict == Verdict.MISSING);
+    return cwd
+        + (isCertain ? " is not shared with " : " is not known to be shared with ")
+        + names(nodes);
+  }
+
+  private static String names(List<Exclusion> nodes) {
     String names =
         nodes.stream()
             .limit(NAMED_NODES_MAX)
             .map(each -> each.node().value())
             .collect(Collectors.joining(", "));
     int more = nodes.size() - NAMED_NODES_MAX;
-    return cwd
-        + (isCertain ? " is not shared with " : " is not known to be shared with ")
-        + names
-        + (more > 0 ? " and " + more + " more" : "");
+    return names + (more > 0 ? " and " + more + " more" : "");
   }
 }

@@ -9,6 +9,7 @@ import dev.mosey.node.load.LoadView;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.balance.StayReason;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.host.GuestsInput.Mode;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.protocol.api.FeaturesView;
@@ -473,6 +474,7 @@ final class NodesApi {
                   places.best().isEmpty()
                       ? "it would wait: " + places.hopeless().orElse("no node has room")
                       : "it would start on " + places.best().getFirst().node());
+              DirectoryRules.confinement(spec).ifPresent(note -> answer.put("note", note));
               answer.put("nodes", places.candidates());
               return answer;
             });

@@ -72,9 +72,14 @@ static uint64_t hash_file(const char *path, const struct record *record) {
   return !is_read ? NO_HASH : hash == NO_HASH ? 1 : hash;
 }
 
-/* NFS answers stat() from a cache for up to a minute, but revalidates a file when it is opened. */
+/*
+ * Network file systems answer stat() from caches. Opening the file refreshes those of NFS and of sshfs itself, and
+ * AT_STATX_FORCE_SYNC refreshes the one that the kernel keeps for FUSE.
+ */
 static bool fresh_stat(const char *path, struct stat *file) {
   int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  struct statx refreshed;
+  if (fd >= 0) statx(fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &refreshed);
   bool is_found = fd >= 0 ? fstat(fd, file) == 0 : stat(path, file) == 0;
   if (fd >= 0) close(fd);
   return is_found;

@@ -79,7 +79,8 @@ const char *external_socket_obstacle(const struct snapshot *snapshot) {
     close(socket);
     if (!is_external) continue;
     return format("the job is connected to a service of this machine through %s%s", peer.sun_path,
-                  strstr(peer.sun_path, "/sss/") ? "; SSSD's client keeps this socket after a user or group lookup that misses its cache" : "");
+                  strstr(peer.sun_path, "/sss/") ? "; SSSD's client keeps this socket after a lookup that misses its cache, so fill the cache first by running 'id'"
+                                                 : "");
   }
   return "the job is connected to a service of this machine through a Unix socket";
 }

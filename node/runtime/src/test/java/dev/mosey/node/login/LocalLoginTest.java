@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -22,6 +24,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,11 +118,29 @@ class LocalLoginTest {
   void theSocketOfADaemonThatEndedIsReplacedAndOfOneThatLivesIsNot() throws IOException {
     Path socket = directory.resolve("login");
     open(socket).close();
+    awaitNoListener(socket);
     assertThat(socket).exists();
     try (LocalLogin login = open(socket)) {
       assertThat(login).isNotNull();
       assertThatThrownBy(() -> open(socket)).hasMessage(socket + " is another node's");
     }
+  }
+
+  /** A process that another test is starting holds this JVM's descriptors until it closes them. */
+  private static void awaitNoListener(Path socket) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (System.nanoTime() < deadline) {
+      try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+        probe.configureBlocking(false);
+        probe.connect(UnixDomainSocketAddress.of(socket));
+      } catch (ConnectException refused) {
+        return;
+      } catch (IOException backlogIsFull) {
+        // The listener still exists.
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
+    }
+    throw new AssertionError(socket + " still has a listener after it was closed");
   }
 
   @Test

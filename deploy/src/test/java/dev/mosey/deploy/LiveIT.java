@@ -54,7 +54,7 @@ class LiveIT {
         "much memory that changes here and there",
         """
         exec python3 -c '
-        import hashlib, mmap, random, time
+        import hashlib, mmap, os, random, time
         r = random.Random(1)
         m = [mmap.mmap(-1, 20 << 20, mmap.MAP_PRIVATE), bytearray(r.randbytes(12 << 20))]
         for i in range(400):
@@ -63,6 +63,7 @@ class LiveIT {
             n[r.randrange(len(n))] = r.randrange(256)
           if i % 50 == 0: m.append(bytearray(r.randbytes(999999)))
           time.sleep(0.01)
+        while not os.path.exists("finish"): time.sleep(0.05)
         print([hashlib.sha256(n).hexdigest() for n in m])'
         """);
     PROGRAMS.put(
@@ -76,6 +77,7 @@ class LiveIT {
         for i in range(300):
           for n in m: n[i * 9999 % len(n)] = i % 256
           time.sleep(0.01)
+        while not os.path.exists("finish"): time.sleep(0.05)
         print([hashlib.sha256(n).hexdigest() for n in m])'
         """);
   }
@@ -118,10 +120,13 @@ class LiveIT {
     return id;
   }
 
-  private static void moveOver(String id, List<String> way) {
+  /** Returns the errors of the migrations that failed. */
+  private static String moveOver(String id, List<String> way) {
+    StringBuilder errors = new StringBuilder();
     for (String node : way) {
-      mosey.run("migrate", id, node);
+      errors.append(mosey.run("migrate", id, node).err());
     }
+    return errors.toString();
   }
 
   private static int moves(String id) {
@@ -133,15 +138,21 @@ class LiveIT {
     Map<String, String> unmoved = new LinkedHashMap<>();
     Map<String, String> jobs = new LinkedHashMap<>();
     for (Map.Entry<String, String> each : PROGRAMS.entrySet()) {
-      unmoved.put(each.getKey(), submitIn(ownFolder(), "never", each.getValue()));
+      Path folder = ownFolder();
+      Files.createFile(folder.resolve("finish"));
+      unmoved.put(each.getKey(), submitIn(folder, "never", each.getValue()));
     }
     for (Map.Entry<String, String> each : PROGRAMS.entrySet()) {
       String id;
       int tries = 0;
+      StringBuilder errors = new StringBuilder();
       do { // One that has ended before it could be moved shows nothing.
-        id = submitIn(ownFolder(), "live", each.getValue());
-        moveOver(id, WAY);
+        Path folder = ownFolder();
+        id = submitIn(folder, "live", each.getValue());
+        errors.append(moveOver(id, WAY));
+        Files.createFile(folder.resolve("finish"));
       } while (moves(id) == 0 && ++tries < 3);
+      assertThat(moves(id)).as("%s: %s", each.getKey(), errors).isPositive();
       jobs.put(each.getKey(), id);
     }
     for (Map.Entry<String, String> job : jobs.entrySet()) {
@@ -151,7 +162,6 @@ class LiveIT {
       String expected = mosey.run("mosq", "logs", other).out();
       assertThat(expected).as(job.getKey()).isNotEmpty();
       assertThat(mosey.run("mosq", "logs", id).out()).as(job.getKey()).isEqualTo(expected);
-      assertThat(moves(id)).as(job.getKey()).isPositive();
     }
   }
 

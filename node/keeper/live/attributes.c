@@ -4,11 +4,8 @@
 #include "remote.h"
 #include "snapshot.h"
 
-#include <dirent.h>
 #include <sched.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 enum { ADVICE_WIPE_ON_FORK = 18, IOPRIO_OF_THREAD = 1, IOPRIO_CLASS_SHIFT = 13 };
@@ -77,38 +74,6 @@ static bool restore_wipe_on_fork(const struct range *range) {
   return result == 0;
 }
 
-static long long number_after(const char *text, const char *name, long long *second) {
-  const char *at = strstr(text, name);
-  long long first = 0;
-  if (at && second) sscanf(at + strlen(name), " (%lld, %lld)", &first, second);
-  if (at && !second) sscanf(at + strlen(name), " %lld", &first);
-  return first;
-}
-
-/* CRIU restores a periodic timerfd as disarmed if it had expired and was not yet read. */
-static void rearm_timer(pid_t pid, const char *fd) {
-  char info[1024];
-  long long rest_ns = 0, period_ns = 0;
-  read_about(pid, format("fdinfo/%s", fd), info, sizeof info);
-  long long rest = number_after(info, "it_value:", &rest_ns), period = number_after(info, "it_interval:", &period_ns);
-  if (!number_after(info, "ticks:", NULL) || rest || rest_ns || !(period || period_ns)) return;
-  int timer = borrow_descriptor(pid, atoi(fd));
-  if (timer < 0) return;
-  timerfd_settime(timer, 0, &(struct itimerspec){{period, period_ns}, {0, 1}}, NULL);
-  close(timer);
-}
-
-static int rearm_timers(pid_t pid) {
-  DIR *descriptors = opendir(format("/proc/%d/fd", pid));
-  for (struct dirent *entry; descriptors && (entry = readdir(descriptors));) {
-    char target[64] = "";
-    if (readlinkat(dirfd(descriptors), entry->d_name, target, sizeof target - 1) > 0 && strcmp(target, "anon_inode:[timerfd]") == 0)
-      rearm_timer(pid, entry->d_name);
-  }
-  if (descriptors) closedir(descriptors);
-  return 0;
-}
-
 const char *attributes_restore(void) {
   EACH(range, wiped_on_fork) {
     if (!restore_wipe_on_fork(range)) return "the job's wipe-on-fork memory cannot be restored";
@@ -118,7 +83,7 @@ const char *attributes_restore(void) {
     if (CPU_COUNT(&each->cpus)) sched_setaffinity(each->thread, sizeof each->cpus, &each->cpus);
     if (each->io_priority) syscall(SYS_ioprio_set, IOPRIO_OF_THREAD, each->thread, each->io_priority);
   }
-  each_process(rearm_timers);
+  timerfds_restore();
   CLEAR(wiped_on_fork);
   CLEAR(threads);
   return NULL;

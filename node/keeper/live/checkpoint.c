@@ -36,6 +36,7 @@ const char *prepare_checkpoint(struct stopped *stopped, struct snapshot *snapsho
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
     why = stop_once(stopped, snapshot, &is_transient);
   }
+  if (!why) timerfds_prepare(snapshot);
   if (!why) why = deleted_files_replace(snapshot);
   return why || stop_all(stopped) ? why : NOT_STOPPED;
 }

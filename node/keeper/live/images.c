@@ -36,6 +36,7 @@ enum {
   WORDS_MAX = 32,
   VERSION = 3,
   COPIED_AT_ONCE = 512,
+  DUMPS_MAX = 4,
 };
 
 /*
@@ -267,14 +268,31 @@ static const char *save_tree(const struct wish *wish, const char *root, const ch
   return NULL;
 }
 
+/*
+ * CRIU reads a process's pending signals before its timers, so the image has no trace of a timer that expires in
+ * between. The dump is therefore repeated if a signal has arrived. The signal stays pending, so it causes one repeat.
+ */
+static const char *dump_with_all_signals(const struct wish *wish, pid_t root, const char *directory, const struct snapshot *snapshot,
+                                         bool hides_memory, int *hidden) {
+  for (int dumps = 0; dumps < DUMPS_MAX; dumps++) {
+    delete_all(directory, wish);
+    if (mkdir(directory, 0700) < 0) return because("the checkpoint cannot be written", errno);
+    *hidden = hides_memory ? memory_hide(directory) : 0;
+    int pending = count_pending_signals();
+    const char *why = dump(wish, root, directory, snapshot);
+    if (why || count_pending_signals() == pending) return why;
+  }
+  return "the job kept receiving signals during the checkpoint; try again";
+}
+
 const char *image_write(const struct wish *wish, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
                         int input) {
   char made[PATH_MAX];
   snprintf(made, sizeof made, "%s/.image", wish->images);
-  delete_all(made, wish);
-  if (mkdir(made, 0700) < 0) return because("the checkpoint cannot be written", errno);
-  int hidden = request.older ? memory_hide(made) : 0;
-  const char *why = dump(wish, root, made, snapshot);
+  int hidden = 0;
+  const char *why = dump_with_all_signals(wish, root, made, snapshot, request.older != NULL, &hidden);
+  /* Timers ran until CRIU read their remaining time. With an earlier clock reading, they would expire early. */
+  clocks_save(image);
   image->last_pid = last_pid();
   if (request.older && (why || !memory_write(made, request.older, hidden))) {
     request.older = NULL;

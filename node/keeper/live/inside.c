@@ -34,10 +34,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#ifndef CLONE_NEWTIME
-#define CLONE_NEWTIME 0x80
-#endif
-
 enum {
   ORDERS = 3,
   ORDER_BYTES = PATH_MAX + 32,
@@ -56,13 +52,7 @@ static int orders = ORDERS; /* -1: none will come */
 static int streams[3];
 static char stream_names[3][64];
 static pid_t root; /* of what is dumped: the guard */
-static int64_t monotonic_offset, boottime_offset, started_ns;
-
-static int64_t now_ns(clockid_t clock) {
-  struct timespec now;
-  clock_gettime(clock, &now);
-  return now.tv_sec * 1000000000ll + now.tv_nsec;
-}
+static int64_t started_ns;
 
 static void tell_end(int status) {
   struct word word = {HAS_ENDED, status};
@@ -72,13 +62,6 @@ static void tell_end(int status) {
 static _Noreturn void end_with(int exit_code) {
   tell_end(exit_code << 8);
   _exit(0);
-}
-
-static bool write_text(const char *path, const char *text) {
-  int fd = open(path, O_WRONLY | O_CLOEXEC);
-  ssize_t written = fd < 0 ? -1 : write(fd, text, strlen(text));
-  if (fd >= 0) close(fd);
-  return written > 0;
 }
 
 /* ---- furnishing ---- */
@@ -141,24 +124,6 @@ static const char *furnish(void) {
   if (wish->input_file && !bind_file(wish->input_file, INPUT)) return wish->input_file;
   for (int i = 0; i < 3; i++)
     if (!open_again(i)) return "its standard input and output";
-  return NULL;
-}
-
-/* Lets the job's clocks continue from the image. This is only possible before the first child is forked. */
-static const char *set_clocks(const struct image *image) {
-  if (image->monotonic_ns) {
-    monotonic_offset = image->monotonic_ns - now_ns(CLOCK_MONOTONIC);
-    boottime_offset = image->boottime_ns - now_ns(CLOCK_BOOTTIME);
-  }
-  int64_t offsets[2] = {monotonic_offset, boottime_offset};
-  char text[2][64];
-  for (int i = 0; i < 2; i++) {
-    int64_t seconds = offsets[i] / 1000000000, rest = offsets[i] % 1000000000;
-    if (rest < 0) seconds--, rest += 1000000000;
-    snprintf(text[i], sizeof *text, "%s %lld %lld\n", i ? "boottime" : "monotonic", (long long)seconds, (long long)rest);
-  }
-  if (unshare(CLONE_NEWTIME) < 0) return "a clock of its own";
-  if (!write_text("/proc/self/timens_offsets", text[0]) || !write_text("/proc/self/timens_offsets", text[1])) return "setting its clock";
   return NULL;
 }
 
@@ -333,9 +298,6 @@ static void image_of(struct image_request request) {
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
   const char *why = prepare_checkpoint(&image.stopped, &snapshot);
-  /* Read after the stop, so that the restored clocks are not behind any time that the job has seen. */
-  image.monotonic_ns = now_ns(CLOCK_MONOTONIC) + monotonic_offset;
-  image.boottime_ns = now_ns(CLOCK_BOOTTIME) + boottime_offset;
   if (!why && !request.ends && !is_output_taken()) why = "its home takes no output now";
   if (!why && !has_all_input()) why = "its input is still on its way";
   if (!why) why = image_write(wish, root, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
@@ -429,7 +391,7 @@ _Noreturn void inside(const struct wish *given, int to_outer) {
     if (access(job, F_OK) == 0 && (delete_all(wish->travels, wish), rename(job, wish->travels)) < 0) why = because("its directory can't be put in place", errno);
   }
   if (!why) why = furnish();
-  if (!why) why = set_clocks(&image);
+  if (!why) why = clocks_restore(&image);
   if (!why && !goes_on) why = set_last_pid(first_pid());
   int error = 0;
   if (!why && goes_on) why = bring_back(&image);

@@ -83,6 +83,8 @@ pid_t parent_of(pid_t process);
 int each_process(int (*act)(pid_t));
 int each_thread(int (*act)(pid_t));
 int each_thread_of(pid_t process, int (*act)(pid_t));
+/* Counts the different signals that are pending for each thread, except those that a stop causes. */
+int count_pending_signals(void);
 /* Stops every running process and adds it to the list. Returns false if one does not stop. */
 bool stop_all(struct stopped *stopped);
 /* Resumes the listed processes and empties the list. */
@@ -126,6 +128,11 @@ void attributes_write_notes(FILE *notes, const struct snapshot *snapshot);
 void attributes_read_wipe_on_fork(const char *words);
 void attributes_read_scheduling(const char *words);
 const char *attributes_restore(void);
+
+/* timerfds.c: both run while the job is stopped */
+
+void timerfds_prepare(const struct snapshot *snapshot);
+void timerfds_restore(void);
 
 /* files.c: is_stale is set if the job has changed a file since, so that no machine can restore the image */
 
@@ -210,5 +217,11 @@ bool put_input_back(const char *images, int stream);
 void image_delete(const struct wish *wish);
 void delete_all(const char *path, const struct wish *wish);
 bool copy_file(const char *from, const char *to);
+
+/* clocks.c */
+
+/* Lets the job's clocks continue from the image. This is only possible before the first child is forked. */
+const char *clocks_restore(const struct image *image);
+void clocks_save(struct image *image);
 
 #endif

@@ -77,6 +77,13 @@ int each_thread(int (*act)(pid_t)) {
   return each_process(act_on_threads);
 }
 
+static int count_pending_signals_of(pid_t thread) {
+  uint64_t pending = status_number(thread, "SigPnd", 16) | status_number(thread, "ShdPnd", 16);
+  return __builtin_popcountll(pending & ~(SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGCONT) | SIGNAL_BIT(SIGSTOP)));
+}
+
+int count_pending_signals(void) { return each_thread(count_pending_signals_of); }
+
 static int is_running(pid_t thread) { return !strchr("TtZX", state_of(thread)); }
 
 /* A child between vfork and exec must keep running, because its parent cannot stop until then. */

@@ -2,9 +2,11 @@
 #include "util.h"
 
 #include <limits.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static void *checked(void *memory) {
   if (!memory) abort();
@@ -33,11 +35,24 @@ const char *format(const char *pattern, ...) {
   return text;
 }
 
+bool write_text(const char *path, const char *text) {
+  int fd = open(path, O_WRONLY | O_CLOEXEC);
+  ssize_t written = fd < 0 ? -1 : write(fd, text, strlen(text));
+  if (fd >= 0) close(fd);
+  return written > 0;
+}
+
 bool starts_with(const char *text, const char *prefix) { return strncmp(text, prefix, strlen(prefix)) == 0; }
 
 bool is_below(const char *path, const char *directory) {
   size_t size = strlen(directory);
   return strncmp(path, directory, size) == 0 && (path[size] == 0 || path[size] == '/');
+}
+
+int64_t now_ns(clockid_t clock) {
+  struct timespec now;
+  clock_gettime(clock, &now);
+  return nanos(now);
 }
 
 int64_t nanos(struct timespec time) {

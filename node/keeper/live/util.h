@@ -45,10 +45,14 @@ char *duplicate(const char *text);
 /* Formats a message or a path. The result stays valid for the next 15 calls. */
 const char *format(const char *pattern, ...) __attribute__((format(printf, 1, 2)));
 
+/* Writes to an existing file, such as one in /proc. */
+bool write_text(const char *path, const char *text);
+
 bool starts_with(const char *text, const char *prefix);
 /* Whether the path is the directory or lies below it. */
 bool is_below(const char *path, const char *directory);
 int64_t nanos(struct timespec time);
+int64_t now_ns(clockid_t clock);
 
 /* Writes a space and then the bytes as one word: spaces, control characters and '%' become %XX. */
 void write_word(FILE *file, const char *bytes, size_t size);

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -43,6 +44,7 @@ final class LiveProcess implements AutoCloseable {
   private final List<String> environment = new ArrayList<>();
   private boolean runsAsCaller;
   private String script;
+  private Path criuWrapper;
   private Process process;
   private BufferedReader answers;
   private Path state;
@@ -89,6 +91,22 @@ final class LiveProcess implements AutoCloseable {
 
   LiveProcess with(String variable, String value) {
     environment.add(variable + "=" + value);
+    return this;
+  }
+
+  /** Runs shell commands before and after each of CRIU's dumps, in the job's namespaces. */
+  LiveProcess aroundDump(String before, String after) throws IOException {
+    String text =
+        """
+        #!/bin/sh
+        [ "$1" = dump ] || exec %1$s "$@"
+        %2$s
+        %1$s "$@" || exit
+        %3$s
+        """
+            .formatted(criu(), before, after);
+    criuWrapper = Files.writeString(shared.resolve("criu-wrapper"), text);
+    Files.setPosixFilePermissions(criuWrapper, PosixFilePermissions.fromString("rwxr-xr-x"));
     return this;
   }
 
@@ -202,7 +220,8 @@ final class LiveProcess implements AutoCloseable {
     }
     List<String> words = new ArrayList<>(List.of("env"));
     words.addAll(environment);
-    words.addAll(List.of("sh", "-c", REDIRECT, "sh", shared + "/mosd-live", "-c", criu()));
+    String criu = criuWrapper == null ? criu() : criuWrapper.toString();
+    words.addAll(List.of("sh", "-c", REDIRECT, "sh", shared + "/mosd-live", "-c", criu));
     words.addAll(
         List.of("-g", shared + "/mosd-guard", "-t", state + "/travels", images.toString()));
     words.addAll(List.of("sh", "-c", script));

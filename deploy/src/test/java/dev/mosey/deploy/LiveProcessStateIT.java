@@ -49,6 +49,32 @@ class LiveProcessStateIT {
     job.finish();
   }
 
+  /** Timers keep running while the job is stopped, as they do during a dump on a busy machine. */
+  @Test
+  void noTimerExpiresEarlyOrLosesTicksAfterASlowDump() throws IOException {
+    job.aroundDump("sleep 1", "").compile("timers.c").start("exec ./program");
+
+    assertThat(job.migrate("beta").finish())
+        .isEqualTo(
+            "unread ticks: kept\nsetitimer: on time\ntimer_create: on time\ntimerfd: on time\n");
+  }
+
+  /** CRIU reads a process's pending signals first and its timers last. */
+  @Test
+  void aSignalThatArrivesDuringTheDumpMigratesWithTheJob() throws IOException {
+    job.aroundDump("", "pkill -ALRM python")
+        .start(
+            """
+            py '
+            import signal
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGALRM])
+            ready()
+            print([each.name for each in signal.sigpending() if each == signal.SIGALRM])'
+            """);
+
+    assertThat(job.migrate("beta").finish()).isEqualTo("['SIGALRM']\n");
+  }
+
   /** The kernel continues such a wait in restart_syscall. */
   @Test
   void aWaitThatWasSuspendedBeforeDoesNotEndEarly() throws IOException {

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * /var/tmp}, {@code /dev/shm} and host name, and the last one has an additional system library.
  * Commands run there as an unprivileged user. The machines share the kernel and the network.
  *
- * <p>A machine is only a set of directories. Every command mounts them in namespaces of its own, so
- * no mount outlives the processes that use it. Root is not required where user namespaces work.
+ * <p>A machine is a set of directories, which are mounted in namespaces, so no mount outlives the
+ * machine's processes. Root is not required where user namespaces work.
  */
 public final class SeparateMachines implements AutoCloseable {
   /** The user's home directory on every machine. */
@@ -34,6 +34,7 @@ public final class SeparateMachines implements AutoCloseable {
   public static final Path JDK = DISTRIBUTION.resolveSibling("jdk");
 
   private static final String USER = "mosey-user";
+  private static final Path FUSE = Path.of("/dev/fuse");
   private static final int USER_ID = 61_234;
   private static final long KILL_TIMEOUT_SECONDS = 60;
   private static final List<String> OWN_DIRECTORIES = List.of("home", "var/tmp", "tmp");
@@ -64,6 +65,11 @@ public final class SeparateMachines implements AutoCloseable {
       createDisks(name);
       writeScript(name);
     }
+  }
+
+  /** Returns whether the machines' user can mount FUSE file systems. */
+  public boolean hasFuse() {
+    return Files.isWritable(FUSE);
   }
 
   /** Returns why the machines do not work on this system, or null if they do. */
@@ -170,6 +176,7 @@ public final class SeparateMachines implements AutoCloseable {
       Files.setAttribute(Files.createDirectories(temporary), "unix:mode", 01777);
     }
     Files.writeString(Files.createDirectories(disk.resolve("lib")).resolve("libextra.so.1"), name);
+    Files.createDirectories(disk.resolve("dev"));
     Path etc = Files.createDirectories(disk.resolve("etc"));
     extend(etc, "hosts", "127.0.1.1 pc-" + name);
     extend(etc, "group", USER + ":x:" + USER_ID + ":");
@@ -184,10 +191,24 @@ public final class SeparateMachines implements AutoCloseable {
     List<String> lines = new ArrayList<>(List.of("set -eu"));
     String unshare =
         "unshare --mount --uts --propagation slave" + (isRoot() ? "" : " --map-root-user");
-    lines.add("[ \"$1\" = mount ] || exec " + unshare + " sh \"$0\" mount \"$@\"");
+    Path holder = directory.resolve(name).resolve("holder");
+    Files.deleteIfExists(holder);
+    lines.add("case $1 in /*)");
+    if (isRoot()) {
+      // Commands that share a namespace also share the tools' resident JVM.
+      lines.add(
+          "[ -e %s ] && read -r pid <%1$s && [ /proc/$pid/root/tmp -ef %s ] &&"
+              .formatted(quoted(holder), quoted(file(name, Path.of("/tmp")))));
+      lines.add("exec nsenter -t $pid -m -u sh -c \"$(cat \"$0\")\" \"$0\" joined \"$@\"");
+    }
+    lines.add("exec " + unshare + " sh \"$0\" mount \"$@\";; mount)");
     lines.add("cd " + quoted(directory.resolve(name)));
     lines.add("hostname pc-" + name);
     lines.addAll(mountCommands(name));
+    if (isRoot()) {
+      lines.add("(setsid sleep infinity </dev/null >/dev/null 2>&1 & echo $! >holder)");
+    }
+    lines.add("esac");
     lines.add("cd \"$2\"; shift 2");
     lines.add(
         "unset TMPDIR XDG_RUNTIME_DIR XDG_STATE_HOME XDG_CONFIG_HOME XDG_CACHE_HOME MOSEY_KEY_DIR"
@@ -209,6 +230,11 @@ public final class SeparateMachines implements AutoCloseable {
     List<String> commands = new ArrayList<>();
     if (isRoot()) {
       commands.add("mount -t overlay -o lowerdir=etc:/etc overlay /etc");
+    }
+    if (isRoot() && Files.exists(FUSE)) {
+      // Distributions let every user open the device. A system without udev does not.
+      commands.add("mount -t tmpfs tmpfs dev; cp -a /dev/fuse dev; chmod 666 dev/fuse");
+      commands.add("mount --bind dev/fuse /dev/fuse");
     }
     if (name.equals(names.getLast())) {
       String libraries =

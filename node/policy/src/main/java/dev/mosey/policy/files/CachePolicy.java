@@ -1,0 +1,70 @@
+package dev.mosey.policy.files;
+
+/** Decides how long a host may rely on what it has cached of the home's files. */
+public final class CachePolicy {
+  /** Without inotify, cached names and attributes are used for this long. */
+  public static final long UNWATCHED_LIFETIME_MILLIS = 1_000;
+
+  /** Data is fetched and cached in pieces of this size. */
+  public static final int CHUNK_BYTES = 256 << 10;
+
+  /** Twice the age at which the kernel writes dirty pages back by default. */
+  private static final long WRITEBACK_MILLIS = 60_000;
+
+  private static final int READ_AHEAD_CHUNKS_MAX = 16;
+
+  private CachePolicy() {}
+
+  /** What a mount tells the home when a task opens a file. */
+  public enum Opening {
+    /** Wait for the home, which checks the file and sends its first chunk. */
+    ASK,
+    /** Have the home hold the file open, but do not wait. */
+    NOTIFY,
+    /** Do nothing unless the file stays open or must be read from the home. */
+    DEFER
+  }
+
+  /**
+   * Chooses how to open a file.
+   *
+   * @param isCurrent whether the file is watched and unchanged since it was last opened
+   * @param isFullyCached whether the kernel has been given all of its data
+   */
+  public static Opening opening(boolean writes, boolean isCurrent, boolean isFullyCached) {
+    if (writes || !isCurrent) {
+      return Opening.ASK;
+    }
+    return isFullyCached ? Opening.DEFER : Opening.NOTIFY;
+  }
+
+  /**
+   * Returns whether an answer of the home may still be used.
+   *
+   * @param fetchedMillis when it arrived
+   * @param barrierMillis when a task last started or acquired a lock
+   */
+  public static boolean isFresh(
+      boolean isWatched, long fetchedMillis, long barrierMillis, long nowMillis) {
+    return isWatched
+        || (fetchedMillis > barrierMillis && nowMillis - fetchedMillis < UNWATCHED_LIFETIME_MILLIS);
+  }
+
+  /** Returns how many chunks to prefetch after this many were read in sequence. */
+  public static int readAheadChunks(int sequentialChunks) {
+    return sequentialChunks < 1 ? 0 : Math.min(READ_AHEAD_CHUNKS_MAX, 2 * sequentialChunks);
+  }
+
+  /**
+   * Returns whether an attempt may continue after the file server has lost its session.
+   *
+   * @param hasUnansweredChange whether a change was sent that may or may not have been executed
+   * @param changeAgeMillis from the attempt's last change to the last contact with the home
+   */
+  public static boolean survivesNewSession(
+      boolean holdsLock, boolean hasUnansweredChange, boolean hasRebooted, long changeAgeMillis) {
+    return !holdsLock
+        && !hasUnansweredChange
+        && (!hasRebooted || changeAgeMillis > WRITEBACK_MILLIS);
+  }
+}

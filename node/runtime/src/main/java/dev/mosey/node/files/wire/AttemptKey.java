@@ -1,0 +1,19 @@
+package dev.mosey.node.files.wire;
+
+/**
+ * Names one attempt of one task.
+ *
+ * @param task the task's id, such as {@code alpha.7.3}
+ */
+public record AttemptKey(String task, int incarnation) {
+  /** Parses the result of {@link #toString}. */
+  public static AttemptKey parse(String text) {
+    int slash = text.lastIndexOf('/');
+    return new AttemptKey(text.substring(0, slash), Integer.parseInt(text.substring(slash + 1)));
+  }
+
+  @Override
+  public String toString() {
+    return task + "/" + incarnation;
+  }
+}

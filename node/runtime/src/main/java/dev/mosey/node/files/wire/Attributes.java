@@ -1,0 +1,81 @@
+package dev.mosey.node.files.wire;
+
+import dev.mosey.node.files.linux.Flags;
+
+/**
+ * What the home reports about a file. Times are nanoseconds since the epoch.
+ *
+ * @param access the {@code R_OK}, {@code W_OK} and {@code X_OK} bits that the user has on the home
+ * @param linkTarget the target of a symbolic link; empty for other files
+ */
+public record Attributes(
+    FileId id,
+    int mode,
+    int access,
+    int links,
+    long size,
+    long blocks,
+    long accessed,
+    long modified,
+    long changed,
+    String linkTarget) {
+
+  /** Returns the {@code S_IFMT} bits of the mode. */
+  public int type() {
+    return mode & Flags.S_IFMT;
+  }
+
+  /** Returns whether the file is a directory. */
+  public boolean isDirectory() {
+    return type() == Flags.S_IFDIR;
+  }
+
+  /** Returns whether these can be attributes of the same file, although ids may be reused. */
+  public boolean isSameFile(Attributes other) {
+    return id.equals(other.id) && type() == other.type() && linkTarget.equals(other.linkTarget);
+  }
+
+  /** Returns whether nothing but reads has happened to the file between the two reports. */
+  public boolean isSameVersion(Attributes other) {
+    return size == other.size
+        && modified == other.modified
+        && changed == other.changed
+        && mode == other.mode
+        && links == other.links;
+  }
+
+  /** Returns the attributes of this file after its last name was removed. */
+  public Attributes unlinked() {
+    return new Attributes(
+        id, mode, access, 0, size, blocks, accessed, modified, changed, linkTarget);
+  }
+
+  /** Appends attributes, or null, to a frame and returns the frame. */
+  public static Frame write(Frame frame, Attributes file) {
+    frame.put(file != null);
+    if (file != null) {
+      file.id.write(frame).put(file.mode).put(file.access).put(file.links).put(file.size);
+      frame.put(file.blocks).put(file.accessed).put(file.modified).put(file.changed);
+      frame.put(file.linkTarget);
+    }
+    return frame;
+  }
+
+  /** Reads attributes, or null. */
+  public static Attributes read(Frame frame) {
+    if (!frame.flag()) {
+      return null;
+    }
+    return new Attributes(
+        FileId.read(frame),
+        frame.integer(),
+        frame.integer(),
+        frame.integer(),
+        frame.number(),
+        frame.number(),
+        frame.number(),
+        frame.number(),
+        frame.number(),
+        frame.text());
+  }
+}

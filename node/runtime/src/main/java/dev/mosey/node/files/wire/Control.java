@@ -1,0 +1,48 @@
+package dev.mosey.node.files.wire;
+
+import java.util.List;
+
+/** A message between a daemon and one of its helpers. Every connection starts with a hello. */
+public enum Control {
+  /** From a mount: its id, the argument of {@code mosd-view enter}, and its {@link MountLayout}. */
+  MOUNT_HELLO,
+  /** From a mount that wants a connection to the home: its id and the key of an attempt. */
+  MOUNT_DATA,
+  /** From a file server: the user's name. */
+  SERVER_HELLO,
+  /** From a file server: the ticket of a {@link #CONNECT}. */
+  SERVER_DATA,
+  /** To a mount: an attempt key. Answered by {@link #FINISHED} when its writes are at home. */
+  FINISH,
+  /** From a mount: attempt key, {@link Outcome}, reason, and a hidden path that it looked up. */
+  FINISHED,
+  /** To a mount: an attempt key. Fails the attempt's requests and forgets it. */
+  RELEASE,
+  /**
+   * From a mount: lacks watches, then (attempt key, is lost, bytes, ms waited in all, ms blocked
+   * now)…
+   */
+  STATUS,
+  /**
+   * To a server: (task, incarnation, host, exports key, image)…, in place of all earlier grants.
+   */
+  GRANTS,
+  /**
+   * To a server: task, incarnation, host, exports key, image or "". An empty host revokes the
+   * grant.
+   */
+  GRANT,
+  /** To a server: ticket, mount id, host, exports key, directories and hidden paths. */
+  CONNECT,
+  /** To a server: ticket, task, mark, was recorded, directories. Rolls the task's files back. */
+  RESUME,
+  /** From a server: the ticket of a {@link #RESUME}, and why it has failed or "". */
+  RESUMED,
+  /** To a mount: exit. To a server: whether to exit even if tasks still use it. */
+  EXIT;
+
+  /** Helpers run in the directory of this socket, on which their daemon listens. */
+  public static final String SOCKET = "files.socket";
+
+  public static final List<Control> ALL = List.of(values());
+}

@@ -1,0 +1,17 @@
+package dev.mosey.node.files.wire;
+
+import java.util.List;
+
+/** A message from the file server to a mount. The mount applies notices in order. */
+public enum Notice {
+  /** Call number, {@code errno} or 0, and on success the fields of the {@link Op}. */
+  REPLY,
+  /** Attributes of a directory, then (name, was written, attributes or none)… */
+  ENTRIES_CHANGED,
+  /** File id. The details are lost, so the mount must list the directory again. */
+  DIRECTORY_CHANGED,
+  /** Attributes of a file that has changed without an inotify event. */
+  FILE_CHANGED;
+
+  public static final List<Notice> ALL = List.of(values());
+}

@@ -1,0 +1,80 @@
+package dev.mosey.node.files.wire;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Delivers frames exactly once and in order over a series of connections. Each side keeps what it
+ * has sent until the other acknowledges it, and a new connection continues after the last frame
+ * that arrived. The class does no I/O.
+ */
+public final class ReliableStream {
+  private static final int ACKNOWLEDGE_BYTES = 1 << 20;
+
+  /** The current connection. */
+  public interface Connection {
+    /** Sends a frame along with the number of frames that this side has received. */
+    void queue(Frame frame, long acknowledged);
+  }
+
+  private final Deque<Frame> unacknowledged = new ArrayDeque<>();
+  private Connection connection;
+  private long acknowledged;
+  private long received;
+  private long bytesSinceAcknowledgement;
+
+  /** Returns how many frames have arrived, for the handshake of a new connection. */
+  public long received() {
+    return received;
+  }
+
+  /** Continues on a new connection, after the given number of frames that the peer has. */
+  public void resume(Connection next, long peerReceived) {
+    discardThrough(peerReceived);
+    connection = next;
+    unacknowledged.forEach(this::transmit);
+  }
+
+  /** Keeps further frames for the next connection. */
+  public void disconnect() {
+    connection = null;
+  }
+
+  /** Sends a frame, which must not be empty and must not change afterwards. */
+  public void send(Frame frame) {
+    unacknowledged.add(frame);
+    transmit(frame);
+  }
+
+  /** Sends a bare acknowledgement, which also keeps an idle connection alive. */
+  public void acknowledge() {
+    transmit(new Frame(0));
+  }
+
+  /** Counts a frame that has arrived. Returns false for a bare acknowledgement. */
+  public boolean accept(Frame frame, long peerReceived) {
+    discardThrough(peerReceived);
+    if (!frame.hasMore()) {
+      return false;
+    }
+    received++;
+    bytesSinceAcknowledgement += frame.rest().remaining();
+    if (bytesSinceAcknowledgement >= ACKNOWLEDGE_BYTES) {
+      acknowledge();
+    }
+    return true;
+  }
+
+  private void transmit(Frame frame) {
+    if (connection != null) {
+      bytesSinceAcknowledgement = 0;
+      connection.queue(frame, received);
+    }
+  }
+
+  private void discardThrough(long count) {
+    for (; acknowledged < count; acknowledged++) {
+      unacknowledged.remove();
+    }
+  }
+}

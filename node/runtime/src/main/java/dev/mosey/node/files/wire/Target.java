@@ -1,0 +1,21 @@
+package dev.mosey.node.files.wire;
+
+/**
+ * Names the file of a request.
+ *
+ * @param handle a handle that has the file open on the home, or 0. It takes precedence.
+ * @param path the index of the export, followed by the path below it, such as {@code 0/data/x};
+ *     empty if the file has no name any more
+ * @param id the file that is expected there; another one gives {@code ESTALE}
+ */
+public record Target(long handle, String path, FileId id) {
+  /** Appends this target to a frame and returns the frame. */
+  public Frame write(Frame frame) {
+    return id.write(frame.put(handle).put(path));
+  }
+
+  /** Reads a target. */
+  public static Target read(Frame frame) {
+    return new Target(frame.number(), frame.text(), FileId.read(frame));
+  }
+}

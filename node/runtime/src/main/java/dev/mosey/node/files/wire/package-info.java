@@ -1,0 +1,5 @@
+/**
+ * The messages between a mount on a host, the file server on a home, and their daemons. Fields are
+ * positional, so any change needs a new {@link dev.mosey.node.files.wire.Op#PROTOCOL_VERSION}.
+ */
+package dev.mosey.node.files.wire;

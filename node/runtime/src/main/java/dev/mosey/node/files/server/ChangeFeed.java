@@ -1,0 +1,174 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.tree.Descriptor;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Target;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Tells one mount what has changed in the directories that it has listed. Events only mark names.
+ * The session's thread looks at the files when it sends the notices, so that notices and replies
+ * describe the files in the order in which they arrive.
+ */
+final class ChangeFeed implements Watches.Listener {
+  private static final int PENDING_NAMES_MAX = 20_000;
+  private static final int NAMES_PER_NOTICE = 256;
+
+  /** Magic numbers of NFS, CIFS, SMB2, FUSE, Ceph, Lustre, GPFS, BeeGFS, AFS (two) and 9P. */
+  private static final Set<Integer> REMOTE_FILE_SYSTEMS =
+      Set.of(
+          0x6969,
+          0xff534d42,
+          0xfe534d42,
+          0x65735546,
+          0x00c36400,
+          0x0bd00bd0,
+          0x47504653,
+          0x19830326,
+          0x5346414f,
+          0x6b414653,
+          0x01021997);
+
+  private final ExportTree tree;
+  private final Watches watches;
+  private final Consumer<Frame> mount;
+  private final Runnable wakeSession;
+  private final Map<Integer, Target> directories = new HashMap<>();
+  private final Map<FileId, Integer> watchOf = new HashMap<>();
+
+  /**
+   * Guarded by this object's lock. Maps a watch to its changed names and whether each was written.
+   */
+  private Map<Integer, Map<String, Boolean>> pendingNames = new LinkedHashMap<>();
+
+  private Set<Integer> pendingDirectories = new LinkedHashSet<>();
+  private int pendingCount;
+
+  ChangeFeed(ExportTree tree, Watches watches, Consumer<Frame> mount, Runnable wakeSession) {
+    this.tree = tree;
+    this.watches = watches;
+    this.mount = mount;
+    this.wakeSession = wakeSession;
+  }
+
+  /** Returns false if changes cannot be reported. Must be called before the directory is read. */
+  boolean watch(Descriptor directory, String path, FileId id) {
+    boolean isRemote = REMOTE_FILE_SYSTEMS.contains((int) tree.fileSystem(directory).getLong(0));
+    int watch = isRemote ? Watches.NONE : watches.add(directory.number(), this);
+    if (watch == Watches.NONE) {
+      return false;
+    }
+    Integer earlier = watchOf.put(id, watch);
+    if (earlier != null) {
+      directories.remove(earlier);
+    }
+    directories.put(watch, new Target(0, path, id));
+    return true;
+  }
+
+  void unwatch(FileId id) {
+    Integer watch = watchOf.remove(id);
+    if (watch != null) {
+      directories.remove(watch);
+      watches.remove(watch, this);
+    }
+  }
+
+  void close() {
+    List.copyOf(watchOf.keySet()).forEach(this::unwatch);
+  }
+
+  @Override
+  public synchronized void entryChanged(int watch, String name, boolean wasWritten) {
+    if (pendingCount >= PENDING_NAMES_MAX) {
+      directoryChanged(watch);
+      return;
+    }
+    wakeIfFirst();
+    Map<String, Boolean> names = pendingNames.computeIfAbsent(watch, unused -> new HashMap<>());
+    Boolean earlier = names.get(name);
+    names.put(name, wasWritten || Boolean.TRUE.equals(earlier));
+    pendingCount += earlier == null ? 1 : 0;
+  }
+
+  @Override
+  public synchronized void directoryChanged(int watch) {
+    wakeIfFirst();
+    pendingDirectories.add(watch);
+  }
+
+  private void wakeIfFirst() {
+    if (!hasPending()) {
+      wakeSession.run();
+    }
+  }
+
+  synchronized boolean hasPending() {
+    return !pendingNames.isEmpty() || !pendingDirectories.isEmpty();
+  }
+
+  /** Reports every change that was complete before this call. */
+  void flush() {
+    watches.drain();
+    report();
+  }
+
+  /** Reports the events that have been read so far. */
+  void report() {
+    Map<Integer, Map<String, Boolean>> names;
+    Set<Integer> whole;
+    synchronized (this) {
+      names = pendingNames;
+      whole = pendingDirectories;
+      pendingNames = new LinkedHashMap<>();
+      pendingDirectories = new LinkedHashSet<>();
+      pendingCount = 0;
+    }
+    for (Map.Entry<Integer, Map<String, Boolean>> changed : names.entrySet()) {
+      Target directory = directories.get(changed.getKey());
+      if (directory != null && !report(directory, changed.getValue())) {
+        whole.add(changed.getKey());
+      }
+    }
+    for (Integer watch : whole) {
+      Target directory = directories.get(watch);
+      if (directory != null) {
+        mount.accept(directory.id().write(Frame.of(Notice.DIRECTORY_CHANGED)));
+      }
+    }
+  }
+
+  /** Reports entries of a directory. Returns false if its path has become invalid. */
+  boolean report(Target target, Map<String, Boolean> names) {
+    try (Descriptor directory = tree.open(target, Flags.O_PATH | Flags.O_DIRECTORY)) {
+      Iterator<Map.Entry<String, Boolean>> next = names.entrySet().iterator();
+      while (next.hasNext()) {
+        Frame notice = Attributes.write(Frame.of(Notice.ENTRIES_CHANGED), tree.describe(directory));
+        for (int count = 0; count < NAMES_PER_NOTICE && next.hasNext(); count++) {
+          Map.Entry<String, Boolean> name = next.next();
+          if (tree.allows(target, name.getKey())) {
+            notice.put(name.getKey()).put(name.getValue());
+            Attributes.write(notice, tree.find(directory.number(), name.getKey()));
+          }
+        }
+        mount.accept(notice);
+      }
+      return true;
+    } catch (Errno movedOrGone) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,233 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.tree.Descriptor;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.undo.UndoRecorder;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.Target;
+import java.nio.ByteBuffer;
+import java.util.Map;
+
+/** Executes the requests of one session that read or change directories. */
+final class DirectoryOperations {
+  private static final int PAGE_ENTRIES = 4096;
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final int RENAME_NOREPLACE = 1;
+  private static final int DIRECTORY = Flags.O_PATH | Flags.O_DIRECTORY;
+
+  /** The umask belongs to the process, and only the kernel knows when a default ACL replaces it. */
+  private static final Object UMASK_LOCK = new Object();
+
+  private final ExportTree tree;
+  private final OpenFiles files;
+  private final ChangeFeed feed;
+  private final UndoRecorder undo;
+  private final NativeBuffer entries = new NativeBuffer(32 << 10);
+
+  DirectoryOperations(ExportTree tree, OpenFiles files, ChangeFeed feed, UndoRecorder undo) {
+    this.undo = undo;
+    this.tree = tree;
+    this.files = files;
+    this.feed = feed;
+  }
+
+  /** Cookies are the file system's own, so a position in a directory is valid on every node. */
+  void list(Frame request, Frame reply) {
+    Target target = Target.read(request);
+    try (Descriptor directory = tree.open(target, Flags.O_RDONLY | Flags.O_DIRECTORY)) {
+      boolean isWatched = feed.watch(directory, target.path(), tree.describe(directory).id());
+      Attributes.write(reply, tree.describe(directory)).put(isWatched);
+      Libc.LSEEK.call(directory.number(), request.number(), 0);
+      boolean isLast = appendEntries(directory, target, reply);
+      reply.put("").put(isLast);
+    }
+  }
+
+  private boolean appendEntries(Descriptor directory, Target target, Frame reply) {
+    ByteBuffer bytes = entries.bytes();
+    int count = 0;
+    while (true) {
+      long size =
+          Libc.SYSCALL.call(
+              Flags.SYS_GETDENTS64, directory.number(), entries.address(), bytes.capacity());
+      if (size == 0) {
+        return true;
+      }
+      for (int at = 0; at < size; at += bytes.getShort(at + 16)) {
+        if (count >= PAGE_ENTRIES || reply.size() >= PAGE_BYTES) {
+          return false;
+        }
+        String name = entries.nameAt(at + 19);
+        Attributes entry = tree.entry(directory, target, name);
+        if (entry != null || name.equals(".") || name.equals("..")) {
+          Attributes.write(reply.put(name).put(bytes.getLong(at + 8)), entry);
+          count++;
+        }
+      }
+    }
+  }
+
+  void lookup(Frame request, Frame reply) {
+    Target target = Target.read(request);
+    String name = request.text();
+    try (Descriptor directory = tree.open(target, DIRECTORY)) {
+      reply.put(feed.watch(directory, target.path(), tree.describe(directory).id()));
+      Attributes entry = tree.entry(directory, target, name);
+      long error = entry == null ? tree.statx(directory.number(), name) : 0;
+      if (error < 0 && error != -Errno.ENOENT) {
+        throw new Errno((int) -error);
+      }
+      Attributes.write(Attributes.write(reply, tree.describe(directory)), entry);
+    }
+  }
+
+  /** Executes a request that adds or removes one entry. */
+  void change(Op op, long attempt, Frame request, Frame reply) {
+    Target target = Target.read(request);
+    String name = request.text();
+    if (!tree.allows(target, name)) {
+      throw new Errno(Errno.EACCES);
+    }
+    try (Descriptor directory = tree.open(target, DIRECTORY)) {
+      Attributes file =
+          switch (op) {
+            case CREATE -> create(attempt, directory, target.path(), name, request);
+            case REMOVE -> remove(directory, target.path(), name, request.flag());
+            default -> add(op, directory, target.path(), name, request);
+          };
+      Attributes.write(Attributes.write(reply, tree.describe(directory)), file);
+    } catch (Errno failed) {
+      // The mount may have asked because its cache was behind.
+      feed.report(target, Map.of(name, false));
+      throw failed;
+    }
+  }
+
+  private Attributes create(
+      long attempt, Descriptor directory, String path, String name, Frame request) {
+    int mode = request.integer() & 07777;
+    int umask = request.integer();
+    int flags = request.integer() & (Flags.O_ACCMODE | Flags.O_EXCL | Flags.O_TRUNC);
+    files.checkCapacity();
+    Attributes existing = tree.find(directory.number(), name);
+    boolean exists = tree.statx(directory.number(), name) == 0;
+    if (exists && (existing == null || existing.type() != Flags.S_IFREG)) {
+      throw new Errno(Errno.EEXIST);
+    }
+    if (!exists) {
+      undo.beforeCreation(path + "/" + name, false);
+    } else if ((flags & Flags.O_TRUNC) != 0) {
+      try (Descriptor old = tree.open(directory.number(), name, Flags.O_PATH, 0)) {
+        undo.beforeChange(old, 0, Long.MAX_VALUE);
+      }
+    }
+    Descriptor file;
+    synchronized (UMASK_LOCK) {
+      Libc.UMASK.call(umask);
+      file = tree.open(directory.number(), name, flags | Flags.O_CREAT, mode);
+    }
+    Attributes created = tree.describe(file);
+    files.add(
+        new OpenFiles.Handle(request.number(), file, created.id(), path + "/" + name, attempt));
+    return created;
+  }
+
+  private Attributes add(Op op, Descriptor directory, String path, String name, Frame request) {
+    int in = directory.number();
+    switch (op) {
+      case SYMLINK -> {
+        if (tree.scope().containsHidden(path + "/" + name)) {
+          throw new Errno(Errno.EACCES);
+        }
+        undo.beforeCreation(path + "/" + name, false);
+        Libc.SYMLINKAT.call(tree.otherName(request.text()), in, tree.name(name));
+      }
+      case LINK -> {
+        try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
+          undo.beforeLink(path + "/" + name);
+          long existing = tree.otherName(ExportTree.procPath(file.number()));
+          Libc.LINKAT.call(Flags.AT_FDCWD, existing, in, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
+        }
+      }
+      default -> {
+        int mode = request.integer();
+        undo.beforeCreation(path + "/" + name, (mode & Flags.S_IFMT) == Flags.S_IFDIR);
+        makeNode(in, name, mode, request.integer());
+      }
+    }
+    Attributes added = tree.find(in, name);
+    if (added == null) {
+      throw new Errno(Errno.ENOENT);
+    }
+    return added;
+  }
+
+  private void makeNode(int directory, String name, int mode, int umask) {
+    synchronized (UMASK_LOCK) {
+      Libc.UMASK.call(umask);
+      if ((mode & Flags.S_IFMT) == Flags.S_IFDIR) {
+        Libc.MKDIRAT.call(directory, tree.name(name), mode & 07777);
+      } else {
+        Libc.SYSCALL.call(Flags.SYS_MKNODAT, directory, tree.name(name), mode, 0);
+      }
+    }
+  }
+
+  private Attributes remove(Descriptor directory, String path, String name, boolean isDirectory) {
+    try (Descriptor file = tree.open(directory.number(), name, Flags.O_PATH, 0)) {
+      tree.describe(file); // This fails for another name of a hidden file.
+      undo.beforeRemoval(file, path + "/" + name);
+      Libc.UNLINKAT.call(directory.number(), tree.name(name), isDirectory ? Flags.AT_REMOVEDIR : 0);
+      return tree.find(file.number(), "");
+    }
+  }
+
+  void rename(Frame request, Frame reply) {
+    Target from = Target.read(request);
+    String name = request.text();
+    Target to = Target.read(request);
+    String newName = request.text();
+    if (!isMovable(from, name) || !isMovable(to, newName)) {
+      throw new Errno(Errno.EACCES);
+    }
+    try (Descriptor source = tree.open(from, DIRECTORY);
+        Descriptor destination = tree.open(to, DIRECTORY);
+        Descriptor replaced = openIfPresent(destination, newName)) {
+      long flags = request.number();
+      if (replaced != null && flags == 0) {
+        undo.beforeRemoval(replaced, to.path() + "/" + newName);
+      }
+      undo.beforeRename(
+          from.path() + "/" + name, to.path() + "/" + newName, flags > RENAME_NOREPLACE);
+      Libc.RENAMEAT2.call(
+          source.number(), tree.name(name), destination.number(), tree.otherName(newName), flags);
+      Attributes.write(Attributes.write(reply, tree.describe(source)), tree.describe(destination));
+      Attributes.write(reply, tree.find(source.number(), name));
+      Attributes.write(reply, tree.find(destination.number(), newName));
+      Attributes.write(reply, replaced == null ? null : tree.find(replaced.number(), ""));
+    } catch (Errno failed) {
+      feed.report(from, Map.of(name, false));
+      feed.report(to, Map.of(newName, false));
+      throw failed;
+    }
+  }
+
+  private boolean isMovable(Target directory, String name) {
+    return tree.allows(directory, name)
+        && !tree.scope().containsHidden(directory.path() + "/" + name);
+  }
+
+  private Descriptor openIfPresent(Descriptor directory, String name) {
+    try {
+      return tree.open(directory.number(), name, Flags.O_PATH, 0);
+    } catch (Errno missing) {
+      return null;
+    }
+  }
+}

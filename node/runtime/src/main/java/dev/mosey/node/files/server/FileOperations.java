@@ -1,0 +1,163 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.tree.Descriptor;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.undo.UndoRecorder;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.Target;
+import java.nio.ByteBuffer;
+
+/** Executes the requests of one session that concern a file's data or attributes. */
+final class FileOperations {
+  private static final int BUFFER_BYTES = 1 << 20;
+  private static final int FALLOC_FL_KEEP_SIZE = 1;
+  private static final int RWF_APPEND = 0x10;
+
+  private final ExportTree tree;
+  private final OpenFiles files;
+  private final SilentChanges silentChanges;
+  private final UndoRecorder undo;
+  private final NativeBuffer data = new NativeBuffer(BUFFER_BYTES);
+  private final NativeBuffer arguments = new NativeBuffer(32);
+
+  FileOperations(ExportTree tree, OpenFiles files, SilentChanges silentChanges, UndoRecorder undo) {
+    this.undo = undo;
+    this.tree = tree;
+    this.files = files;
+    this.silentChanges = silentChanges;
+  }
+
+  void stat(Frame request, Frame reply) {
+    try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
+      Attributes.write(reply, tree.describe(file));
+    }
+  }
+
+  void statfs(Frame request, Frame reply) {
+    try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
+      ByteBuffer found = tree.fileSystem(file);
+      // Blocks (total, free, available), inodes (total, free), block size, name length, fragment.
+      for (int offset : new int[] {16, 24, 32, 40, 48, 8, 64, 72}) {
+        reply.put(found.getLong(offset));
+      }
+    }
+  }
+
+  void open(long attempt, Frame request, Frame reply) {
+    Target target = Target.read(request);
+    long number = request.number();
+    int access = request.integer() & Flags.O_ACCMODE;
+    if (access != Flags.O_RDONLY && attempt == 0) {
+      throw new Errno(Op.FENCED);
+    }
+    files.checkCapacity();
+    Descriptor file = files.open(target, access);
+    files.add(new OpenFiles.Handle(number, file, target.id(), target.path(), attempt));
+    try {
+      // The attributes are older than the data, so a concurrent write always looks like a change.
+      Attributes version = tree.describe(file);
+      read(file, 0, request.integer(), Attributes.write(reply, version));
+      if (access != Flags.O_WRONLY && !target.path().isEmpty()) {
+        silentChanges.remember(target.path(), version);
+      }
+    } catch (Errno unreadable) {
+      files.release(number);
+      throw unreadable;
+    }
+  }
+
+  void read(Frame request, Frame reply) {
+    Descriptor file = files.get(request.number()).descriptor();
+    read(file, request.number(), request.integer(), reply);
+  }
+
+  private void read(Descriptor file, long offset, int length, Frame reply) {
+    int wanted = Math.clamp(length, 0, BUFFER_BYTES);
+    int done = 0;
+    while (done < wanted) {
+      long count =
+          Libc.PREAD.call(file.number(), data.address() + done, wanted - done, offset + done);
+      done += (int) count;
+      if (count == 0) {
+        break;
+      }
+    }
+    reply.putRest(data.bytes(), 0, done);
+  }
+
+  void write(long attempt, Frame request, Frame reply) {
+    OpenFiles.Handle handle = files.get(request.number());
+    if (handle.attempt() != attempt) {
+      throw new Errno(Errno.EBADF);
+    }
+    Descriptor file = handle.descriptor();
+    long offset = request.number();
+    ByteBuffer bytes = request.rest();
+    int length = bytes.remaining();
+    data.bytes().put(0, bytes, 0, length);
+    undo.beforeChange(file, Math.max(0, offset), offset < 0 ? 0 : offset + length);
+    Attributes.write(reply, tree.describe(file));
+    for (long done = 0; done < length; ) {
+      arguments.bytes().putLong(0, data.address() + done).putLong(8, length - done);
+      long position = offset < 0 ? 0 : offset + done;
+      int flags = offset < 0 ? RWF_APPEND : 0;
+      done += Libc.PWRITEV2.call(file.number(), arguments.address(), 1, position, flags);
+    }
+    Attributes.write(reply, tree.describe(file));
+  }
+
+  void setAttributes(Frame request, Frame reply) {
+    Target target = Target.read(request);
+    long size = request.number();
+    int mode = request.integer();
+    ByteBuffer times = arguments.bytes();
+    for (int offset = 0; offset < times.capacity(); offset += Long.BYTES) {
+      times.putLong(offset, request.number());
+    }
+    try (Descriptor file = files.open(target, Flags.O_PATH)) {
+      Attributes.write(reply, tree.describe(file));
+      undo.beforeChange(file, Math.max(0, size), size < 0 ? 0 : Long.MAX_VALUE);
+      String path = ExportTree.procPath(file.number());
+      // An open file can be truncated even if its mode no longer permits writing.
+      OpenFiles.Handle open = files.find(target);
+      if (size >= 0
+          && (open == null || Libc.FTRUNCATE.attempt(open.descriptor().number(), size) < 0)) {
+        Libc.TRUNCATE.call(tree.name(path), size);
+      }
+      if (mode >= 0) {
+        Libc.CHMOD.call(tree.name(path), mode);
+      }
+      if (times.getLong(8) != Flags.UTIME_OMIT || times.getLong(24) != Flags.UTIME_OMIT) {
+        Libc.UTIMENSAT.call(Flags.AT_FDCWD, tree.name(path), arguments.address(), 0);
+      }
+      Attributes.write(reply, tree.describe(file));
+    }
+  }
+
+  void fallocate(Frame request, Frame reply) {
+    Descriptor file = files.get(Target.read(request).handle()).descriptor();
+    Attributes.write(reply, tree.describe(file));
+    long mode = request.number();
+    long offset = request.number();
+    long length = request.number();
+    undo.beforeChange(file, offset, (mode & ~FALLOC_FL_KEEP_SIZE) == 0 ? offset : offset + length);
+    Libc.FALLOCATE.call(file.number(), mode, offset, length);
+    Attributes.write(reply, tree.describe(file));
+  }
+
+  /** Returns a descriptor for a background {@code fsync}. The caller closes it. */
+  Descriptor forSync(Frame request) {
+    Target target = Target.read(request);
+    OpenFiles.Handle open = files.find(target);
+    int duplicate = 0;
+    return open == null
+        ? tree.open(target, Flags.O_RDONLY)
+        : new Descriptor((int) Libc.FCNTL.call(open.descriptor().number(), duplicate, 0));
+  }
+}

@@ -1,0 +1,168 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Poller;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.undo.UndoLog;
+import dev.mosey.node.files.undo.UndoLogs;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.FrameSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The main thread of a file server. It obeys the daemon and passes on inotify events. */
+public final class FileServer {
+  private static final int CONTROL_SLOT = 0;
+  private static final int WATCHES_SLOT = 1;
+  private static final int TICK_MILLIS = 1_000;
+  private static final int RECONNECT_MILLIS = 100;
+
+  /** Collects the events of a burst into one notice. */
+  private static final int EVENT_PAUSE_MILLIS = 20;
+
+  private static final long IDLE_MILLIS = 30_000;
+  private static final long DAEMON_START_MILLIS = 60_000;
+
+  /** Longer than the longest default lease. */
+  private static final long DAEMON_ABSENCE_MILLIS = 900_000;
+
+  private final String user;
+  private final Grants grants = new Grants();
+  private final Watches watches;
+  private final UndoLogs undoLogs;
+  private final ExecutorService background =
+      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+  private final AtomicInteger rollbacks = new AtomicInteger();
+  private final Map<String, MountSession> sessions = new HashMap<>();
+  private final Poller poller = new Poller(2);
+  private FrameSocket control;
+  private long connectedMillis = now();
+  private long busyMillis = now();
+  private long connectDueMillis = now();
+  private boolean isDaemonStopped;
+
+  private FileServer(String user, int watchesMax, long undoBytesMax) {
+    this.undoLogs = new UndoLogs(Path.of(UndoLogs.DIRECTORY), undoBytesMax);
+    this.user = user;
+    this.watches = new Watches(watchesMax);
+  }
+
+  /** Takes the user's name, the most inotify watches, and the most bytes of one undo log. */
+  public static void main(String[] arguments) {
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, bug) -> {
+          bug.printStackTrace();
+          Runtime.getRuntime().halt(1);
+        });
+    new FileServer(arguments[0], Integer.parseInt(arguments[1]), Long.parseLong(arguments[2]))
+        .run();
+  }
+
+  static long now() {
+    return System.nanoTime() / 1_000_000;
+  }
+
+  private void run() {
+    boolean hasDrained = false;
+    while (isNeeded()) {
+      if (!FrameSocket.isOpen(control) && now() >= connectDueMillis) {
+        connectDueMillis = now() + RECONNECT_MILLIS;
+        control = FrameSocket.connect(Frame.of(Control.SERVER_HELLO).put(user));
+      }
+      FrameSocket.register(control, poller, CONTROL_SLOT);
+      poller.set(WATCHES_SLOT, hasDrained ? -1 : watches.descriptor(), false);
+      poller.await(
+          hasDrained
+              ? EVENT_PAUSE_MILLIS
+              : FrameSocket.isOpen(control) ? TICK_MILLIS : RECONNECT_MILLIS);
+      hasDrained = poller.isReady(WATCHES_SLOT);
+      if (hasDrained) {
+        watches.drain();
+      }
+      if (poller.isReady(CONTROL_SLOT)) {
+        control.flush();
+        control.receive((frame, unused) -> obey(frame));
+      }
+    }
+  }
+
+  /** While tasks run elsewhere, their locks and open files are kept for the next daemon. */
+  private boolean isNeeded() {
+    long now = now();
+    grants.expireParkedLocks();
+    sessions.values().removeIf(MountSession::hasEnded);
+    busyMillis =
+        sessions.isEmpty() && grants.parkedLocks().isEmpty() && rollbacks.get() == 0
+            ? busyMillis
+            : now;
+    if (FrameSocket.isOpen(control)) {
+      connectedMillis = now;
+      return now - busyMillis < IDLE_MILLIS;
+    }
+    if (sessions.values().stream().anyMatch(MountSession::hasAttempts)
+        || !grants.parkedLocks().isEmpty()) {
+      return now - connectedMillis < DAEMON_ABSENCE_MILLIS && Files.exists(Path.of(Control.SOCKET));
+    }
+    return !isDaemonStopped && now - connectedMillis < DAEMON_START_MILLIS;
+  }
+
+  private void obey(Frame frame) {
+    Control kind = frame.constant(Control.ALL);
+    isDaemonStopped = kind == Control.EXIT;
+    switch (kind) {
+      case GRANTS, GRANT -> {
+        if (grants.update(frame, kind == Control.GRANTS)) {
+          sessions.values().forEach(MountSession::fenceSoon);
+          background.execute(() -> undoLogs.retain(grants::has));
+        }
+      }
+      case RESUME -> resume(frame);
+      case CONNECT -> connect(frame);
+      default -> {
+        if (frame.flag()) {
+          System.exit(0);
+        }
+        control.close();
+      }
+    }
+  }
+
+  private void resume(Frame frame) {
+    Frame answer = Frame.of(Control.RESUMED).put(frame.text());
+    FrameSocket daemon = control;
+    rollbacks.incrementAndGet();
+    background.execute(
+        () -> {
+          UndoLog log = undoLogs.of(frame.text());
+          String obstacle =
+              log.resume(frame.text(), frame.flag(), new ExportTree(frame.texts(), List.of()));
+          poller.post(() -> daemon.send(answer.put(obstacle == null ? "" : obstacle)));
+          rollbacks.decrementAndGet();
+        });
+  }
+
+  private void connect(Frame frame) {
+    String ticket = frame.text();
+    String mount = frame.text();
+    Grants.Client client = new Grants.Client(frame.text(), frame.text());
+    List<String> directories = frame.texts();
+    List<String> hidden = frame.texts();
+    FrameSocket socket = FrameSocket.connect(Frame.of(Control.SERVER_DATA).put(ticket));
+    if (socket == null) {
+      return;
+    }
+    String key = String.join(" ", mount, client.host(), client.exportsKey());
+    MountSession session = sessions.get(key);
+    if (session == null || !session.adopt(socket)) {
+      session = MountSession.start(client, grants, undoLogs, watches, directories, hidden);
+      sessions.put(key, session);
+      session.adopt(socket);
+    }
+  }
+}

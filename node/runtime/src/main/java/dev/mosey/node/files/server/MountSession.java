@@ -1,0 +1,151 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Poller;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.undo.UndoLogs;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.FrameSocket;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.ReliableStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Serves one mount on a thread of its own, over any number of successive connections. */
+final class MountSession {
+  private static final int HEARTBEAT_MILLIS = 5_000;
+
+  /** A session without attempts holds only caches, which a mount can rebuild. */
+  private static final long DISCONNECTED_MILLIS = 30_000;
+
+  private final long nonce = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+  private final Poller poller = new Poller(1);
+  private final ReliableStream stream = new ReliableStream();
+  private volatile RequestHandler handler;
+  private volatile boolean hasEnded;
+  private ExportTree tree;
+  private ChangeFeed feed;
+  private FrameSocket socket;
+  private boolean isGreeted;
+  private long connectedMillis = FileServer.now();
+  private long heartbeatMillis = FileServer.now();
+
+  private MountSession() {}
+
+  /** Returns at once. A disk that hangs blocks only the session's thread. */
+  static MountSession start(
+      Grants.Client client,
+      Grants grants,
+      UndoLogs undoLogs,
+      Watches watches,
+      List<String> directories,
+      List<String> hidden) {
+    MountSession session = new MountSession();
+    Thread.ofPlatform()
+        .daemon()
+        .name("session-" + client.host())
+        .start(
+            () ->
+                session.run(
+                    client, grants, undoLogs, watches, new ExportTree(directories, hidden)));
+    return session;
+  }
+
+  /** Continues on a new connection. Returns false if the session has ended. Thread-safe. */
+  boolean adopt(FrameSocket next) {
+    return poller.post(
+        () -> {
+          disconnect();
+          socket = next;
+        });
+  }
+
+  /** Thread-safe. */
+  void fenceSoon() {
+    poller.post(() -> handler.fence());
+  }
+
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
+  boolean hasAttempts() {
+    return handler != null && handler.hasAttempts();
+  }
+
+  private void run(
+      Grants.Client client, Grants grants, UndoLogs undoLogs, Watches watches, ExportTree exports) {
+    tree = exports;
+    feed = new ChangeFeed(tree, watches, stream::send, () -> poller.post(() -> {}));
+    handler = new RequestHandler(client, grants, undoLogs, tree, feed, stream::send, poller::post);
+    while (hasAttempts() || FileServer.now() - connectedMillis < DISCONNECTED_MILLIS) {
+      FrameSocket.register(socket, poller, 0);
+      poller.await(HEARTBEAT_MILLIS);
+      if (FrameSocket.isOpen(socket)) {
+        serve();
+      } else {
+        disconnect();
+      }
+    }
+    poller.close();
+    handler.close();
+    hasEnded = true;
+  }
+
+  private void serve() {
+    socket.receive(this::received);
+    long now = FileServer.now();
+    connectedMillis = now;
+    // A host without tasks is told nothing until its next task starts.
+    if (isGreeted && hasAttempts() && feed.hasPending()) {
+      feed.report();
+    }
+    if (now - heartbeatMillis >= HEARTBEAT_MILLIS) {
+      heartbeatMillis = now;
+      stream.acknowledge();
+    }
+    socket.flush();
+  }
+
+  private void received(Frame frame, long acknowledged) {
+    if (!isGreeted) {
+      greet(frame);
+    } else if (stream.accept(frame, acknowledged)) {
+      handler.handle(frame);
+      socket.flush();
+    }
+  }
+
+  /** A mount that does not know this session's nonce has neither sent nor received anything. */
+  private void greet(Frame hello) {
+    if (hello.integer() != Op.PROTOCOL_VERSION) {
+      socket.close();
+      return;
+    }
+    long received = hello.number() == nonce ? hello.number() : 0;
+    Frame welcome = new Frame().put(nonce).put(stream.received()).put(bootId());
+    socket.queue(welcome.put(tree.scope().hidden()), 0);
+    stream.resume(socket::queue, received);
+    isGreeted = true;
+  }
+
+  private void disconnect() {
+    if (socket != null) {
+      socket.close();
+    }
+    socket = null;
+    isGreeted = false;
+    stream.disconnect();
+  }
+
+  private static String bootId() {
+    try {
+      return Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id")).getFirst();
+    } catch (IOException unknown) {
+      return UUID.randomUUID().toString();
+    }
+  }
+}

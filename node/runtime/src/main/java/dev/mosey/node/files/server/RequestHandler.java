@@ -1,0 +1,241 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.tree.Descriptor;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.undo.UndoLog;
+import dev.mosey.node.files.undo.UndoLogs;
+import dev.mosey.node.files.undo.UndoRecorder;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.LockKind;
+import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.ExportScope;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/** Checks that the requests of one session come from current attempts, and executes them. */
+final class RequestHandler {
+  private final Grants.Client client;
+  private final Grants grants;
+  private final Consumer<Frame> mount;
+  private final Executor sessionThread;
+  private final ExportTree tree;
+  private final ChangeFeed feed;
+  private final SilentChanges silentChanges;
+  private final UndoLogs undoLogs;
+  private final UndoRecorder undo;
+  private final OpenFiles files;
+  private final LockTable locks;
+  private final FileOperations fileOperations;
+  private final DirectoryOperations directoryOperations;
+  private final Map<Long, AttemptKey> attempts = new ConcurrentHashMap<>();
+
+  RequestHandler(
+      Grants.Client client,
+      Grants grants,
+      UndoLogs undoLogs,
+      ExportTree tree,
+      ChangeFeed feed,
+      Consumer<Frame> mount,
+      Executor sessionThread) {
+    this.client = client;
+    this.grants = grants;
+    this.tree = tree;
+    this.feed = feed;
+    this.mount = mount;
+    this.sessionThread = sessionThread;
+    this.silentChanges = new SilentChanges(tree);
+    this.undoLogs = undoLogs;
+    this.undo = new UndoRecorder(tree);
+    this.files = new OpenFiles(tree);
+    this.locks = new LockTable(tree);
+    this.fileOperations = new FileOperations(tree, files, silentChanges, undo);
+    this.directoryOperations = new DirectoryOperations(tree, files, feed, undo);
+  }
+
+  /** Thread-safe. */
+  boolean hasAttempts() {
+    return !attempts.isEmpty();
+  }
+
+  /** Releases the files and locks of attempts that have been superseded. */
+  void fence() {
+    attempts.forEach(
+        (number, key) -> {
+          if (!grants.allows(key, client)) {
+            detach(number);
+          }
+        });
+  }
+
+  void close() {
+    locks.releaseAll(any -> true);
+    files.releaseAll(any -> true);
+    feed.close();
+  }
+
+  void handle(Frame request) {
+    Op op = request.constant(Op.ALL);
+    long call = request.number();
+    long attempt = request.number();
+    if (op == Op.RELEASE) {
+      long handle = request.number();
+      locks.releaseHandle(handle);
+      files.release(handle);
+    } else if (op == Op.UNWATCH) {
+      feed.unwatch(FileId.read(request));
+    } else {
+      try {
+        Frame reply = reply(call, 0);
+        authorize(op, attempt);
+        if (op == Op.FSYNC) {
+          syncInBackground(call, fileOperations.forSync(request));
+          return;
+        }
+        if (op.isChange()) {
+          change(op, attempt, request, reply);
+        } else {
+          execute(op, attempt, request, reply);
+        }
+        mount.accept(reply);
+      } catch (Errno failed) {
+        if (failed.number() == Errno.ESTALE) {
+          feed.flush();
+        }
+        mount.accept(reply(call, failed.number()));
+      }
+    }
+  }
+
+  private static Frame reply(long call, int errno) {
+    return Frame.of(Notice.REPLY).put(call).put(errno);
+  }
+
+  private void authorize(Op op, long attempt) {
+    if (op == Op.ATTACH) {
+      return;
+    }
+    AttemptKey key = attempts.get(attempt);
+    boolean isAllowed =
+        attempt == 0 ? !op.isChange() && hasAttempts() : key != null && grants.allows(key, client);
+    if (!isAllowed) {
+      throw new Errno(Op.FENCED);
+    }
+  }
+
+  /** A rollback takes the same lock, so no change of a superseded attempt can follow it. */
+  private void change(Op op, long attempt, Frame request, Frame reply) {
+    UndoLog log = undoLogs.of(attempts.get(attempt).task());
+    synchronized (log) {
+      authorize(op, attempt);
+      if (op == Op.MARK) {
+        mark(log, request.text());
+      } else {
+        undo.record(log, () -> execute(op, attempt, request, reply));
+      }
+    }
+  }
+
+  private static void mark(UndoLog log, String mark) {
+    if (!ExportScope.isName(mark)) {
+      throw new Errno(Errno.EINVAL);
+    }
+    try {
+      log.mark(mark);
+    } catch (IOException e) {
+      throw new Errno(Errno.EIO);
+    }
+  }
+
+  private void execute(Op op, long attempt, Frame request, Frame reply) {
+    switch (op) {
+      case ATTACH -> attach(attempt, AttemptKey.parse(request.text()), reply);
+      case DETACH -> detach(attempt);
+      case BARRIER -> feed.flush();
+      case LIST -> directoryOperations.list(request, reply);
+      case LOOKUP -> directoryOperations.lookup(request, reply);
+      case STAT -> fileOperations.stat(request, reply);
+      case STATFS -> fileOperations.statfs(request, reply);
+      case OPEN -> fileOperations.open(attempt, request, reply);
+      case READ -> fileOperations.read(request, reply);
+      case WRITE -> fileOperations.write(attempt, request, reply);
+      case SETATTR -> fileOperations.setAttributes(request, reply);
+      case FALLOCATE -> fileOperations.fallocate(request, reply);
+      case TEST_LOCK ->
+          locks.test(files.get(request.number()), LockTable.Request.read(request), reply);
+      case LOCK ->
+          lock(attempt, files.get(request.number()), LockTable.Request.read(request), reply);
+      case PARK_LOCK, ADOPT_LOCK -> handOver(op, attempt, request, reply);
+      case UNPARK_LOCKS -> reply.put(grants.parkedLocks().release(attempts.get(attempt).task()));
+      case CREATE, MKNOD, SYMLINK, LINK, REMOVE ->
+          directoryOperations.change(op, attempt, request, reply);
+      case RENAME -> directoryOperations.rename(request, reply);
+      case UNWATCH, RELEASE, FSYNC, MARK -> throw new IllegalArgumentException(op.name());
+    }
+  }
+
+  private void attach(long attempt, AttemptKey key, Frame reply) {
+    if (!grants.await(key, client)) {
+      throw new Errno(Op.FENCED);
+    }
+    attempts.put(attempt, key);
+    tree.refreshHiddenLinks();
+    feed.flush();
+    silentChanges.report(mount);
+    for (String directory : tree.scope().directories()) {
+      Attributes.write(reply, tree.find(Flags.AT_FDCWD, directory));
+    }
+  }
+
+  private void detach(long attempt) {
+    attempts.remove(attempt);
+    locks.releaseAll(number -> number == attempt);
+    files.releaseAll(number -> number == attempt);
+  }
+
+  /** The new holder of a lock must see everything that the last one did. */
+  private void lock(long attempt, OpenFiles.Handle handle, LockTable.Request request, Frame reply) {
+    locks.set(handle, attempt, request);
+    if (request.type() != Flags.F_UNLCK) {
+      feed.flush();
+    }
+    Attributes.write(reply, tree.describe(handle.descriptor()));
+  }
+
+  private void handOver(Op op, long attempt, Frame request, Frame reply) {
+    OpenFiles.Handle handle = files.get(request.number());
+    long owner = request.number();
+    LockKind kind = request.constant(LockKind.ALL);
+    AttemptKey key = attempts.get(attempt);
+    if (op == Op.PARK_LOCK) {
+      grants
+          .parkedLocks()
+          .park(key, request.text(), locks.holderOf(handle, owner, kind), request.rest());
+      return;
+    }
+    Descriptor parked = grants.parkedLocks().adopt(key.task(), request.text(), reply);
+    if (parked != null) {
+      locks.adopt(handle, attempt, owner, kind, parked);
+    }
+  }
+
+  private void syncInBackground(long call, Descriptor file) {
+    Thread.ofPlatform()
+        .daemon()
+        .start(
+            () -> {
+              int errno = (int) -Libc.FSYNC.attempt(file.number());
+              file.close();
+              sessionThread.execute(() -> mount.accept(reply(call, errno)));
+            });
+  }
+}

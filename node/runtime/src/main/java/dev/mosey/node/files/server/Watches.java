@@ -1,0 +1,122 @@
+package dev.mosey.node.files.server;
+
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.tree.ExportTree;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One inotify instance for all sessions, with one watch per directory. Thread-safe. */
+final class Watches {
+  static final int NONE = -1;
+
+  private static final int IN_MODIFY = 0x2;
+  private static final int IN_ATTRIB = 0x4;
+  private static final int IN_CLOSE_WRITE = 0x8;
+  private static final int IN_MOVE = 0xc0;
+  private static final int IN_CREATE = 0x100;
+  private static final int IN_DELETE = 0x200;
+  private static final int IN_MOVE_SELF = 0x800;
+  private static final int IN_Q_OVERFLOW = 0x4000;
+  private static final int IN_IGNORED = 0x8000;
+  private static final int CONTENT_EVENTS = IN_MODIFY | IN_CLOSE_WRITE | IN_CREATE;
+  private static final int EVENTS = CONTENT_EVENTS | IN_ATTRIB | IN_MOVE | IN_DELETE | IN_MOVE_SELF;
+  private static final int EVENT_HEADER_BYTES = 16;
+
+  /** Called while the lock of {@link Watches} is held. */
+  interface Listener {
+    /** An empty name stands for the directory itself. */
+    void entryChanged(int watch, String name, boolean wasWritten);
+
+    /** Events were lost, the directory has moved, or the watch has ended. */
+    void directoryChanged(int watch);
+  }
+
+  private final int descriptor = (int) Libc.INOTIFY_INIT1.attempt(Flags.O_NONBLOCK);
+  private final NativeBuffer events = new NativeBuffer(64 << 10);
+  private final NativeBuffer path = new NativeBuffer(64);
+  private final Map<Integer, List<Listener>> listeners = new HashMap<>();
+  private final int max;
+
+  /** Leaves three quarters of the user's watches to editors and the desktop. */
+  Watches(int max) {
+    this.max = Math.min(max, systemLimit() / 4);
+  }
+
+  private static int systemLimit() {
+    try {
+      return Integer.parseInt(
+          Files.readAllLines(Path.of("/proc/sys/fs/inotify/max_user_watches")).getFirst());
+    } catch (IOException withoutInotify) {
+      return 0;
+    }
+  }
+
+  /** Negative if the user has no inotify instance left. */
+  int descriptor() {
+    return descriptor;
+  }
+
+  /** Watches an open directory. Returns {@link #NONE} if no watch is available. */
+  synchronized int add(int directory, Listener listener) {
+    long name = path.name(ExportTree.procPath(directory));
+    int watch = (int) Libc.INOTIFY_ADD_WATCH.attempt(descriptor, name, EVENTS);
+    if (watch < 0) {
+      return NONE;
+    }
+    if (!listeners.containsKey(watch) && listeners.size() >= max) {
+      Libc.INOTIFY_RM_WATCH.attempt(descriptor, watch);
+      return NONE;
+    }
+    List<Listener> all = listeners.computeIfAbsent(watch, unused -> new ArrayList<>(1));
+    if (!all.contains(listener)) {
+      all.add(listener);
+    }
+    return watch;
+  }
+
+  synchronized void remove(int watch, Listener listener) {
+    List<Listener> all = listeners.get(watch);
+    if (all != null && all.remove(listener) && all.isEmpty()) {
+      listeners.remove(watch);
+      Libc.INOTIFY_RM_WATCH.attempt(descriptor, watch);
+    }
+  }
+
+  /** Passes on all queued events. The kernel queues one before the causing call returns. */
+  synchronized void drain() {
+    ByteBuffer bytes = events.bytes();
+    long size;
+    do {
+      size = Libc.READ.attempt(descriptor, events.address(), bytes.capacity());
+      for (int at = 0; at < size; at += EVENT_HEADER_BYTES + bytes.getInt(at + 12)) {
+        String name = bytes.getInt(at + 12) == 0 ? "" : events.nameAt(at + EVENT_HEADER_BYTES);
+        dispatch(bytes.getInt(at), bytes.getInt(at + 4), name);
+      }
+    } while (size > bytes.capacity() / 2);
+  }
+
+  private void dispatch(int watch, int mask, String name) {
+    if ((mask & IN_Q_OVERFLOW) != 0) {
+      listeners.forEach((each, all) -> all.forEach(listener -> listener.directoryChanged(each)));
+      return;
+    }
+    for (Listener listener : listeners.getOrDefault(watch, List.of())) {
+      if ((mask & (IN_IGNORED | IN_MOVE_SELF)) != 0) {
+        listener.directoryChanged(watch);
+      } else {
+        listener.entryChanged(watch, name, (mask & CONTENT_EVENTS) != 0);
+      }
+    }
+    if ((mask & IN_IGNORED) != 0) {
+      listeners.remove(watch);
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * The file server: a process on a home that runs as one user and serves that user's exported
+ * directories to the mounts of other nodes. It outlives a restart of the daemon.
+ */
+package dev.mosey.node.files.server;

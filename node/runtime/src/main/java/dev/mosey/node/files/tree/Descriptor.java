@@ -1,0 +1,11 @@
+package dev.mosey.node.files.tree;
+
+import dev.mosey.node.files.linux.Libc;
+
+/** An open file descriptor of the server. */
+public record Descriptor(int number) implements AutoCloseable {
+  @Override
+  public void close() {
+    Libc.CLOSE.attempt(number);
+  }
+}

@@ -1,0 +1,212 @@
+package dev.mosey.node.files.tree;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.Target;
+import dev.mosey.policy.files.ExportScope;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Opens and describes the files of one session. No call follows a symbolic link: the host's kernel
+ * resolves those, so that none leads out of an export on the home. Not thread-safe.
+ */
+public final class ExportTree {
+  private static final int PATH_BYTES = 4096;
+  private static final long RESOLVE_NO_SYMLINKS = 4;
+  private static final int OPEN_HOW_BYTES = 24;
+  private static final int STATX_BTIME = 0x800;
+  private static final int STATX_WANTED = 0x7ff | STATX_BTIME;
+  private static final int STAT_FLAGS =
+      Flags.AT_EMPTY_PATH | Flags.AT_SYMLINK_NOFOLLOW | Flags.AT_NO_AUTOMOUNT;
+  private static final long HIDDEN_LINKS_LIFETIME_MILLIS = 10_000;
+
+  private final NativeBuffer name = new NativeBuffer(PATH_BYTES);
+  private final NativeBuffer otherName = new NativeBuffer(PATH_BYTES);
+  private final NativeBuffer how = new NativeBuffer(OPEN_HOW_BYTES);
+  private final NativeBuffer result = new NativeBuffer(PATH_BYTES);
+  private final int user = (int) Libc.GETUID.call();
+  private final List<String> hidden;
+  private final ExportScope scope;
+  private final long mainDevice;
+  private Set<FileId> hiddenLinks = Set.of();
+  private long hiddenLinksExpiry = Long.MIN_VALUE;
+
+  public ExportTree(List<String> directories, List<String> hiddenPaths) {
+    hidden = HiddenFiles.withRealPaths(hiddenPaths);
+    scope =
+        new ExportScope(
+            directories.stream().map(FileNames::of).toList(),
+            hidden.stream().map(FileNames::of).toList());
+    mainDevice = statx(Flags.AT_FDCWD, scope.directories().getFirst()) == 0 ? device() : 0;
+  }
+
+  public static String procPath(int descriptor) {
+    return "/proc/self/fd/".concat(Integer.toString(descriptor));
+  }
+
+  public ExportScope scope() {
+    return scope;
+  }
+
+  /** Returns a name as a C string, which is valid until the next call of this object. */
+  public long name(String text) {
+    return name.name(text);
+  }
+
+  /** The same for the second name of a system call. */
+  public long otherName(String text) {
+    return otherName.name(text);
+  }
+
+  /** Looks again for hidden files that have further hard links, unless that was done recently. */
+  public void refreshHiddenLinks() {
+    if (System.nanoTime() / 1_000_000 < hiddenLinksExpiry) {
+      return;
+    }
+    hiddenLinks = Set.of();
+    Set<FileId> found = new HashSet<>();
+    for (String path : HiddenFiles.filesIn(hidden)) {
+      Attributes file = find(Flags.AT_FDCWD, FileNames.of(path));
+      if (file != null && !file.isDirectory() && file.links() > 1) {
+        found.add(file.id());
+      }
+    }
+    hiddenLinks = found;
+    hiddenLinksExpiry = System.nanoTime() / 1_000_000 + HIDDEN_LINKS_LIFETIME_MILLIS;
+  }
+
+  /**
+   * Opens a target by its path.
+   *
+   * @throws Errno {@code ESTALE} if the path no longer leads to the expected file
+   */
+  public Descriptor open(Target target, int flags) {
+    if (!scope.allows(target.path())) {
+      throw new Errno(Errno.ESTALE);
+    }
+    Descriptor file;
+    try {
+      file = open(Flags.AT_FDCWD, target.path(), flags, 0);
+    } catch (Errno failed) {
+      int number = failed.number();
+      boolean isGone = number == Errno.ENOENT || number == Errno.ENOTDIR || number == Errno.ELOOP;
+      throw isGone ? new Errno(Errno.ESTALE) : failed;
+    }
+    Attributes found = find(file.number(), "");
+    if (found == null || !(found.id().equals(target.id()) || target.id().equals(FileId.ANY))) {
+      file.close();
+      throw new Errno(Errno.ESTALE);
+    }
+    return file;
+  }
+
+  /** Opens an entry. A named pipe that has replaced a file does not block the session. */
+  public Descriptor open(int directory, String entry, int flags, int mode) {
+    int all = flags | Flags.O_NOFOLLOW | ((flags & Flags.O_PATH) == 0 ? Flags.O_NONBLOCK : 0);
+    how.bytes().putLong(0, all).putLong(8, mode).putLong(16, RESOLVE_NO_SYMLINKS);
+    return new Descriptor(
+        (int)
+            Libc.SYSCALL.call(
+                Flags.SYS_OPENAT2, directory, name(entry), how.address(), OPEN_HOW_BYTES));
+  }
+
+  /** Opens a new file description for a file that is open, even if it has no name any more. */
+  public Descriptor reopen(Descriptor file, int flags) {
+    return new Descriptor((int) Libc.OPEN.call(name(procPath(file.number())), flags));
+  }
+
+  /** Returns the current path of an open file. */
+  public String pathOf(Descriptor file) {
+    return readLink(Flags.AT_FDCWD, procPath(file.number()));
+  }
+
+  /** Returns whether the host may see or create this entry of a directory. */
+  public boolean allows(Target directory, String entry) {
+    return ExportScope.isName(entry) && scope.allows(directory.path() + "/" + entry);
+  }
+
+  /** Returns the attributes of an entry, or null if it is missing or hidden. */
+  public Attributes entry(Descriptor directory, Target target, String entry) {
+    return allows(target, entry) ? find(directory.number(), entry) : null;
+  }
+
+  public Attributes describe(Descriptor file) {
+    Attributes found = find(file.number(), "");
+    if (found == null) {
+      throw new Errno(Errno.ESTALE);
+    }
+    return found;
+  }
+
+  /** Returns the attributes of a file, or null if it is missing, unreachable or hidden. */
+  public Attributes find(int directory, String entry) {
+    if (statx(directory, entry) < 0) {
+      return null;
+    }
+    ByteBuffer stat = result.bytes();
+    long salt = device() == mainDevice ? 0 : (device() * 0x9e3779b97f4a7c15L) & (0x7fffL << 48);
+    FileId id =
+        new FileId(stat.getLong(32) ^ salt, (stat.getInt(0) & STATX_BTIME) == 0 ? 0 : nanos(80));
+    if (hiddenLinks.contains(id)) {
+      return null;
+    }
+    int mode = Short.toUnsignedInt(stat.getShort(28));
+    boolean isLink = (mode & Flags.S_IFMT) == Flags.S_IFLNK;
+    boolean isOwn = stat.getInt(20) == user && user != 0;
+    return new Attributes(
+        id,
+        mode,
+        isOwn || isLink ? (mode >> 6) & 7 : access(directory, entry),
+        stat.getInt(16),
+        stat.getLong(40),
+        stat.getLong(48),
+        nanos(64),
+        nanos(112),
+        nanos(96),
+        isLink ? readLink(directory, entry) : "");
+  }
+
+  /** Returns 0 or the negated error number. */
+  public long statx(int directory, String entry) {
+    return Libc.STATX.attempt(directory, name(entry), STAT_FLAGS, STATX_WANTED, result.address());
+  }
+
+  /** Returns {@code struct statfs}, which is valid until the next call of this object. */
+  public ByteBuffer fileSystem(Descriptor file) {
+    Libc.FSTATFS.call(file.number(), result.address());
+    return result.bytes();
+  }
+
+  private long device() {
+    return result.bytes().getLong(136);
+  }
+
+  private long nanos(int offset) {
+    long seconds = Math.clamp(result.bytes().getLong(offset), -9_000_000_000L, 9_000_000_000L);
+    return seconds * 1_000_000_000 + result.bytes().getInt(offset + 8);
+  }
+
+  /** Groups and ACLs decide about other people's files, and only the kernel here knows them. */
+  private int access(int directory, String entry) {
+    long path = name(entry.isEmpty() ? procPath(directory) : entry);
+    int granted = 0;
+    for (int right = Flags.X_OK; right <= Flags.R_OK; right <<= 1) {
+      granted |= Libc.FACCESSAT.attempt(directory, path, right, 0) == 0 ? right : 0;
+    }
+    return granted;
+  }
+
+  private String readLink(int directory, String entry) {
+    long length = Libc.READLINKAT.attempt(directory, name(entry), otherName.address(), PATH_BYTES);
+    return new String(otherName.copy(0, (int) Math.max(0, length)), StandardCharsets.ISO_8859_1);
+  }
+}

@@ -1,0 +1,46 @@
+package dev.mosey.node.files.tree;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Finds the other names under which hidden files could be reached. */
+final class HiddenFiles {
+  private static final int DEPTH = 3;
+  private static final int ENTRIES_MAX = 500;
+
+  private HiddenFiles() {}
+
+  /** Adds the real paths of hidden paths that lead through symbolic links. */
+  static List<String> withRealPaths(List<String> hidden) {
+    Set<String> all = new LinkedHashSet<>(hidden);
+    for (String path : hidden) {
+      try {
+        all.add(Path.of(path).toRealPath().toString());
+      } catch (IOException | InvalidPathException missing) {
+        // A path that does not exist has no other name.
+      }
+    }
+    return List.copyOf(all);
+  }
+
+  /** Returns the paths of the files near the top of the hidden paths. */
+  static List<String> filesIn(List<String> hidden) {
+    List<String> files = new ArrayList<>();
+    for (String path : hidden) {
+      try (Stream<Path> below = Files.walk(Path.of(path), DEPTH)) {
+        below.limit(ENTRIES_MAX).forEach(file -> files.add(file.toString()));
+      } catch (IOException | UncheckedIOException | InvalidPathException unreadable) {
+        // The files that were found so far still count.
+      }
+    }
+    return files;
+  }
+}

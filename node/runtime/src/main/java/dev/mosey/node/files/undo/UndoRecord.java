@@ -1,0 +1,68 @@
+package dev.mosey.node.files.undo;
+
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * One entry of an undo log. Every step can be applied twice, so a rollback survives a crash.
+ *
+ * @param number an offset, a size or a mode, as the kind says
+ * @param text a second path or a link target, as the kind says
+ * @param data for {@code DATA}, the bytes to restore; for {@code STATE}, the attributes
+ */
+record UndoRecord(Kind kind, String path, long number, long nanos, String text, ByteBuffer data) {
+  /** What undoing the record does. */
+  enum Kind {
+    /** Writes the data at the offset. */
+    DATA,
+    /** Sets the size and the modification time. */
+    SIZE,
+    /** Sets the mode. */
+    MODE,
+    /** Removes a file or directory that the task has created. */
+    REMOVE,
+    /** Creates a file, directory or link with the mode. */
+    CREATE,
+    /** Renames the path to the text. */
+    RENAME,
+    /** Nothing. It notes what the task has left at the path, for comparison before a rollback. */
+    STATE,
+    /** Nothing. A rollback past this record is impossible, for the reason in the text. */
+    OBSTACLE;
+
+    static final List<Kind> ALL = List.of(values());
+  }
+
+  static UndoRecord of(Kind kind, String path, long number, String text) {
+    return new UndoRecord(kind, path, number, 0, text, ByteBuffer.allocate(0));
+  }
+
+  /** Null attributes say that the path does not exist. */
+  static UndoRecord state(String path, Attributes file) {
+    return new UndoRecord(
+        Kind.STATE, path, 0, 0, "", Attributes.write(new Frame(), file).written());
+  }
+
+  Attributes attributes() {
+    byte[] bytes = new byte[data.remaining()];
+    data.get(0, bytes);
+    return Attributes.read(new Frame(bytes));
+  }
+
+  Frame write() {
+    Frame frame = Frame.of(kind).put(path).put(number).put(nanos).put(text);
+    return frame.putRest(data, 0, data.remaining());
+  }
+
+  static UndoRecord read(Frame frame) {
+    return new UndoRecord(
+        frame.constant(Kind.ALL),
+        frame.text(),
+        frame.number(),
+        frame.number(),
+        frame.text(),
+        frame.rest());
+  }
+}

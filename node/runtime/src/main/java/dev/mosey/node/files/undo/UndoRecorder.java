@@ -1,0 +1,165 @@
+package dev.mosey.node.files.undo;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.tree.Descriptor;
+import dev.mosey.node.files.tree.ExportTree;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileNames;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Records how to undo each change of one session, before the change is made. The first record of a
+ * file is synced, so that no changed file is missing from the log after a power failure.
+ */
+public final class UndoRecorder {
+  static final int DATA_BYTES = 1 << 20;
+
+  private final ExportTree tree;
+  private final NativeBuffer data = new NativeBuffer(DATA_BYTES);
+  private final Set<String> paths = new LinkedHashSet<>();
+  private UndoLog log;
+  private long position;
+
+  /** Creates the recorder of a session. */
+  public UndoRecorder(ExportTree tree) {
+    this.tree = tree;
+  }
+
+  static String anotherWriter(String path) {
+    return "another program has also changed " + FileNames.shown(path);
+  }
+
+  /** Runs a change, during which the other methods write to the log. The caller holds its lock. */
+  public void record(UndoLog taskLog, Runnable change) {
+    log = taskLog;
+    position = log.position();
+    try {
+      change.run();
+      paths.forEach(path -> log.noteState(path, tree.find(Flags.AT_FDCWD, path)));
+    } catch (Errno failed) {
+      log.retract(position);
+      throw failed;
+    } finally {
+      paths.clear();
+      log = null;
+    }
+  }
+
+  private boolean isRecording() {
+    return log != null && log.isRecording();
+  }
+
+  /**
+   * Precedes a change of a file's size, time or mode, or of the bytes from one offset to another.
+   */
+  public void beforeChange(Descriptor file, long from, long to) {
+    if (!isRecording()) {
+      return;
+    }
+    Attributes before = tree.describe(file);
+    String path = tree.pathOf(file);
+    Attributes named = tree.find(Flags.AT_FDCWD, path);
+    if (before.links() == 0) {
+      return; // Its content was recorded when it lost its name.
+    }
+    if (named == null || !named.isSameFile(before)) {
+      log.block("it has changed " + FileNames.shown(path) + ", which has further hard links");
+      return;
+    }
+    if (before.type() != Flags.S_IFLNK) {
+      log.append(UndoRecord.of(UndoRecord.Kind.MODE, path, before.mode(), ""));
+    }
+    saveContent(file, path, before, from, to);
+    touch(path, before);
+  }
+
+  /** Precedes the creation of a name. */
+  public void beforeCreation(String path, boolean isDirectory) {
+    if (isRecording()) {
+      log.append(UndoRecord.of(UndoRecord.Kind.REMOVE, path, isDirectory ? Flags.S_IFDIR : 0, ""));
+      touch(path, null);
+    }
+  }
+
+  /** Precedes a new hard link to a file. */
+  public void beforeLink(String path) {
+    if (isRecording()) {
+      log.block("it has created the hard link " + FileNames.shown(path));
+    }
+  }
+
+  /** Precedes the removal of a name, also by a rename over it. */
+  public void beforeRemoval(Descriptor file, String path) {
+    if (!isRecording()) {
+      return;
+    }
+    Attributes before = tree.describe(file);
+    if (!before.isDirectory() && before.links() > 1) {
+      log.block("it has removed " + FileNames.shown(path) + ", which has further hard links");
+      return;
+    }
+    saveContent(file, path, before, 0, Long.MAX_VALUE);
+    log.append(UndoRecord.of(UndoRecord.Kind.CREATE, path, before.mode(), before.linkTarget()));
+    touch(path, before);
+  }
+
+  /** Precedes a rename. */
+  public void beforeRename(String from, String to, boolean isExchange) {
+    Attributes before = isRecording() ? tree.find(Flags.AT_FDCWD, from) : null;
+    if (before == null) {
+      return;
+    }
+    if (before.isDirectory() || isExchange) {
+      log.block("it has renamed the directory or exchanged the file " + FileNames.shown(from));
+      return;
+    }
+    log.append(UndoRecord.of(UndoRecord.Kind.RENAME, to, 0, from));
+    paths.add(to);
+    touch(from, before);
+  }
+
+  private void saveContent(Descriptor file, String path, Attributes before, long from, long to) {
+    long end = Math.min(to, before.size());
+    if (before.type() != Flags.S_IFREG || !log.reserve(Math.max(0, end - from))) {
+      return;
+    }
+    log.append(
+        new UndoRecord(
+            UndoRecord.Kind.SIZE,
+            path,
+            before.size(),
+            before.modified(),
+            "",
+            ByteBuffer.allocate(0)));
+    if (from >= end) {
+      return;
+    }
+    try (Descriptor readable = tree.reopen(file, Flags.O_RDONLY)) {
+      for (long at = from, count = 1; at < end && count > 0; at += count) {
+        count =
+            Libc.PREAD.call(readable.number(), data.address(), Math.min(DATA_BYTES, end - at), at);
+        log.append(
+            new UndoRecord(
+                UndoRecord.Kind.DATA, path, at, 0, "", data.bytes().slice(0, (int) count)));
+      }
+    } catch (Errno unreadable) {
+      log.block("it has changed " + FileNames.shown(path) + ", which it may not read");
+    }
+  }
+
+  /** The state before the change is noted too, in case the change is never completed. */
+  private void touch(String path, Attributes before) {
+    paths.add(path);
+    if (before != null && !log.isAsLeft(before)) {
+      log.block(anotherWriter(path));
+    } else if (!log.hasTouched(before)) {
+      log.append(UndoRecord.state(path, before));
+      log.sync();
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * Lets a file server roll a live task's changes back to a checkpoint. Records are stored in the
+ * format of {@link dev.mosey.node.files.wire.Frame}, in a directory named for the protocol version.
+ */
+package dev.mosey.node.files.undo;

@@ -1,0 +1,92 @@
+/*
+ * mosd-view enter ENTRY ATTEMPT EXPORT DIRECTORY INPUT live|plain PROGRAM ARGUMENT...
+ *
+ * Joins the namespaces of a mount, waits until the mount shows everything that was written on the home before, and
+ * becomes the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
+ * exported directory. INPUT, unless it is empty, is reopened as standard input.
+ *
+ * Descriptor 4 takes one line, like those of mosd-live. In the mode "live" the program is mosd-live, which reports the
+ * start itself.
+ *
+ *   up              the program was found
+ *   refused N       it cannot be started, for this errno
+ *   directory WHY   the working directory cannot be entered
+ *   files WHY       the mount cannot be used
+ */
+#define _GNU_SOURCE
+#include "view.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { ORDERS = 3, ANSWERS = 4, STATUS_FAILED = 125 };
+
+static _Noreturn void refuse(const char *word, const char *why) {
+  dprintf(ANSWERS, "%s %s\n", word, why);
+  _exit(STATUS_FAILED);
+}
+
+static int open_namespace(int pid, int descriptor) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/%d/fd/%d", pid, descriptor);
+  return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+static bool join(const char *entry) {
+  int pid, user, mount;
+  if (sscanf(entry, "%d:%d:%d", &pid, &user, &mount) != 3) return false;
+  /* Both are opened first: from inside the user namespace, the mount's process is out of reach. */
+  int user_namespace = user < 0 ? -1 : open_namespace(pid, user), mount_namespace = open_namespace(pid, mount);
+  return (user < 0 || setns(user_namespace, CLONE_NEWUSER) == 0) && setns(mount_namespace, CLONE_NEWNS) == 0;
+}
+
+static int check_program(const char *path) {
+  struct stat file;
+  if (stat(path, &file) < 0) return errno;
+  return S_ISREG(file.st_mode) && access(path, X_OK) == 0 ? 0 : EACCES;
+}
+
+/* Searches like execvp(3). Returns 0 or the most telling errno. */
+static int find_program(const char *name) {
+  if (strchr(name, '/') || !*name) return check_program(name);
+  int error = ENOENT;
+  for (const char *element = getenv("PATH"); element; element = strchr(element, ':') ? strchr(element, ':') + 1 : NULL) {
+    char path[PATH_MAX];
+    int size = (int)strcspn(element, ":");
+    snprintf(path, sizeof path, "%.*s%s%s", size, element, size ? "/" : "", name);
+    int found = check_program(path);
+    if (found == 0) return 0;
+    if (found == EACCES) error = EACCES;
+  }
+  return error;
+}
+
+_Noreturn void enter(char **arguments) {
+  const char *attempt = arguments[1], *export = arguments[2], *directory = arguments[3], *input = arguments[4];
+  char **program = arguments + 6, command[COMMAND_BYTES] = "";
+  if (!join(arguments[0])) refuse("files", strerror(errno));
+  snprintf(command, sizeof command, "enter %s", attempt);
+  int root = open(export, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
+  if (*command) refuse("files", command);
+  if (chdir(directory) < 0) refuse("directory", strerror(errno));
+  if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "standard input cannot be reopened");
+  if (strcmp(arguments[5], "live") != 0) {
+    int error = find_program(program[0]);
+    snprintf(command, sizeof command, "%d", error);
+    if (error) refuse("refused", command);
+    dprintf(ANSWERS, "up\n");
+    close(ORDERS);
+    close(ANSWERS);
+  }
+  execvp(program[0], program);
+  dprintf(STDERR_FILENO, "%s: %s\n", program[0], strerror(errno));
+  _exit(errno == ENOENT ? 127 : 126);
+}

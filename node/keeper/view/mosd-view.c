@@ -1,0 +1,39 @@
+/*
+ * mosd-view: gives tasks a view of their home's files, without root. The daemon starts it in four ways.
+ *
+ *   mosd-view create ...      makes the namespaces and the FUSE mount, and starts the process that serves it (create.c)
+ *   mosd-view enter ...       runs a task inside those namespaces (enter.c)
+ *   mosd-view probe           succeeds if this user can mount here; otherwise prints the reason and the fix
+ *   mosd-view detach COMMAND  starts a command that is not the daemon's child, so that no later daemon must reap it
+ */
+#define _GNU_SOURCE
+#include "view.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+_Noreturn void fail(const char *what, const char *fix) {
+  dprintf(STDOUT_FILENO, "%s: %s\t%s\n", what, strerror(errno), fix ? fix : "");
+  _exit(1);
+}
+
+static _Noreturn void detach(char **command) {
+  pid_t child = fork();
+  if (child != 0) _exit(child < 0);
+  setsid();
+  execv(command[0], command);
+  perror(command[0]);
+  _exit(127);
+}
+
+int main(int count, char **arguments) {
+  const char *mode = count > 1 ? arguments[1] : "";
+  if (strcmp(mode, "probe") == 0) try_mounting();
+  if (strcmp(mode, "create") == 0 && count > 8) create(arguments + 2);
+  if (strcmp(mode, "enter") == 0 && count > 8) enter(arguments + 2);
+  if (strcmp(mode, "detach") == 0 && count > 2) detach(arguments + 2);
+  fprintf(stderr, "mosd-view: this program is started by mosd\n");
+  return 2;
+}

@@ -1,0 +1,31 @@
+/* What the files of mosd-view share, and how mosd-live talks to a mount. mosd-view.c describes the program. */
+#ifndef MOSEY_VIEW_H
+#define MOSEY_VIEW_H
+
+#include <stdbool.h>
+#include <sys/ioctl.h>
+#include <sys/types.h>
+
+/* A command to the mount, sent with an ioctl on an exported directory. The answer replaces it, and is empty on success. */
+enum { COMMAND_BYTES = 4096 };
+#define MOUNT_COMMAND _IOWR('M', 1, char[COMMAND_BYTES])
+
+/* Prints "WHAT: the error's text", a tab and the fix if one is known, and exits with status 1. */
+_Noreturn void fail(const char *what, const char *fix);
+
+/* create.c */
+
+_Noreturn void create(char **arguments);
+_Noreturn void try_mounting(void);
+
+/* enter.c */
+
+_Noreturn void enter(char **arguments);
+
+/* mount_points.c: both run inside the new namespace */
+
+void make_mount_point(const char *path);
+/* Covers /etc/passwd or /etc/group with a copy that begins with the line. */
+void prepend_line(const char *file, const char *copy, const char *line);
+
+#endif

@@ -1,0 +1,60 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.Outcome;
+
+/** One attempt of a task that uses the mount. */
+final class Attempt {
+  /** Stands for the attempt in requests to the home. */
+  final long number;
+
+  final AttemptKey key;
+  Outcome outcome = Outcome.DELIVERED;
+
+  /** Explains an outcome other than {@code DELIVERED}. */
+  String reason = "";
+
+  /** The last hidden path that the attempt looked up, or "". */
+  String hiddenPath = "";
+
+  boolean isAttached;
+
+  /** Null unless its locks are being handed over. */
+  LockHandover.State handover;
+
+  /** Whether the home has been asked to change or lock anything for it. */
+  boolean hasChanges;
+
+  long lastChangeMillis = Long.MIN_VALUE / 2;
+  long transferredBytes;
+  long waitedMillis;
+
+  Attempt(long number, AttemptKey key) {
+    this.number = number;
+    this.key = key;
+  }
+
+  boolean isLost() {
+    return outcome == Outcome.LOST;
+  }
+
+  /** From now on the attempt's changes are held back until its daemon has killed it. */
+  void lose(String why) {
+    if (!isLost()) {
+      outcome = Outcome.LOST;
+      reason = why;
+    }
+  }
+
+  void failWrite(String path, int errno) {
+    if (outcome == Outcome.DELIVERED) {
+      outcome = Outcome.WRITE_FAILED;
+      reason =
+          FileNames.shown(path) + ": " + Libc.describe(errno == Op.FENCED ? Errno.ESTALE : errno);
+    }
+  }
+}

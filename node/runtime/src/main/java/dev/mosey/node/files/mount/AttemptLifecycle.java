@@ -1,0 +1,203 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.CachePolicy;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Starts, checkpoints and finishes attempts on the mount, each behind the barrier that it needs.
+ */
+final class AttemptLifecycle {
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Listings listings;
+  private final HomeLink home;
+  private final Handles handles;
+  private final Locks locks;
+  private final LockHandover handover;
+  private final Attempts attempts;
+  private final List<Inode> exports;
+
+  AttemptLifecycle(
+      FuseDevice device,
+      InodeTable inodes,
+      Listings listings,
+      HomeLink home,
+      Handles handles,
+      Locks locks,
+      Attempts attempts,
+      List<Inode> exports) {
+    this.device = device;
+    this.inodes = inodes;
+    this.listings = listings;
+    this.home = home;
+    this.handles = handles;
+    this.locks = locks;
+    this.handover = new LockHandover(device, home, handles, locks);
+    this.attempts = attempts;
+    this.exports = exports;
+  }
+
+  /**
+   * Executes a command that {@code mosd-view} or {@code mosd-live} has sent with an ioctl. The
+   * answer is empty on success, and otherwise the reason for the user.
+   */
+  void command(FuseRequest request, String line) {
+    String[] words = line.split(" ", 2);
+    request.attempt =
+        words[0].equals("enter")
+            ? attempts.enter(AttemptKey.parse(words[1]), request.pid)
+            : attempts.of(request.pid);
+    if (request.attempt == null) {
+      throw new Errno(Errno.ESTALE);
+    }
+    switch (words[0]) {
+      case "enter" ->
+          attach(
+              request.attempt,
+              () -> answer(request, request.attempt.isLost() ? request.attempt.reason : ""));
+      case "checkpoint" -> checkpoint(request, request.attempt, false);
+      case "migrate" -> checkpoint(request, request.attempt, true);
+      case "parked" -> answer(request, handover.checkParked(request.attempt));
+      case "adopt" -> {
+        request.attempt.handover = new LockHandover.State(true);
+        answer(request, "");
+      }
+      case "adopted", "stay" -> handover.complete(request.attempt, text -> answer(request, text));
+      case "mark" -> mark(request, words[1]);
+      default -> throw new Errno(Errno.EINVAL);
+    }
+  }
+
+  /** Takes the arguments of a GETLK, SETLK or SETLKW request. */
+  void lock(FuseRequest request, ByteBuffer in) {
+    if (LockHandover.isIntroduction(request, in)) {
+      handover.introduce(request, in);
+    } else {
+      locks.handle(request, in);
+    }
+  }
+
+  private void answer(FuseRequest request, String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    int length = Math.min(bytes.length, RequestDispatcher.COMMAND_BYTES - 1);
+    device.begin().putLong(0).putLong(0).put(bytes, 0, length).put((byte) 0);
+    device.send(request);
+  }
+
+  /** Afterwards the attempt sees everything that was written on the home before. */
+  private void attach(Attempt attempt, Runnable next) {
+    HomeLink.Call call = home.begin(Op.ATTACH, attempt);
+    call.frame.put(attempt.key.toString());
+    home.send(
+        call,
+        (errno, reply) -> {
+          attempt.isAttached = errno == 0;
+          for (int i = 0; errno == 0 && i < exports.size(); i++) {
+            updateExport(exports.get(i), Attributes.read(reply));
+          }
+          listings.barrier(next);
+        });
+  }
+
+  /** An exported directory may have been replaced, or covered by a mount. */
+  private void updateExport(Inode root, Attributes now) {
+    if (now == null || !now.isDirectory()) {
+      inodes.discardListing(root);
+      return;
+    }
+    if (!root.attributes.id().equals(now.id())) {
+      inodes.discardListing(root);
+    }
+    inodes.update(root, now);
+  }
+
+  /** The task is stopped. Its dirty pages are in no image, so they must reach the home now. */
+  private void checkpoint(FuseRequest request, Attempt attempt, boolean carriesLocks) {
+    attempt.handover = carriesLocks ? new LockHandover.State(false) : null;
+    List<Locks.Owner> held = locks.of(attempt);
+    if (!held.isEmpty() && !carriesLocks) {
+      answer(
+          request,
+          "the job holds a lock on "
+              + FileNames.shown(held.getFirst().inode.path())
+              + ", which it can keep only in a migration between nodes that mount its files");
+      return;
+    }
+    for (Handle handle : List.copyOf(handles.all())) {
+      if (handle.attempt == attempt) {
+        inodes.changed(handle.inode);
+      }
+    }
+    listings.barrier(
+        () ->
+            home.send(
+                home.begin(Op.BARRIER, attempt),
+                (errno, reply) -> answer(request, attempt.reason)));
+  }
+
+  /** Lets the home roll the attempt's later changes back to this moment. */
+  private void mark(FuseRequest request, String mark) {
+    HomeLink.Call call = home.begin(Op.MARK, request.attempt);
+    call.frame.put(mark);
+    call.isRepeatable = true;
+    home.send(
+        call,
+        (errno, reply) ->
+            answer(request, errno == 0 ? "" : "its home cannot write the undo log of its files"));
+  }
+
+  /** Continues when the attempt's writes are at home, and its files and locks are released. */
+  void finish(Attempt attempt, Runnable next) {
+    boolean wasAttached = attempt.isAttached;
+    if (!wasAttached || !attempt.hasChanges || attempt.isLost()) {
+      next.run();
+      return;
+    }
+    home.send(
+        home.begin(Op.DETACH, attempt),
+        (errno, reply) -> {
+          attempt.isAttached = false;
+          next.run();
+        });
+  }
+
+  /** Forgets an attempt, and fails the requests that it still waits for. */
+  void release(Attempt attempt) {
+    attempt.lose("it has ended");
+    attempts.remove(attempt);
+    for (FuseRequest request : List.copyOf(device.blocked().values())) {
+      if (request.attempt == attempt) {
+        device.answer(request, Errno.EIO);
+      }
+    }
+  }
+
+  /** Continues in a new session of the server, with the attempts that cannot have lost anything. */
+  void recover(Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
+    for (Attempt attempt : attempts.all()) {
+      boolean isUncertain =
+          unanswered.stream()
+              .anyMatch(
+                  call -> call.attempt == attempt && call.wasTransmitted && !call.isRepeatable);
+      long changeAge = lastContactMillis - attempt.lastChangeMillis;
+      boolean holdsLock = !locks.of(attempt).isEmpty();
+      if (!CachePolicy.survivesNewSession(holdsLock, isUncertain, hasRebooted, changeAge)) {
+        attempt.lose(
+            "its home's file server was restarted, so its "
+                + (holdsLock ? "locks were released" : "last writes may be lost"));
+      } else if (!attempt.isLost()) {
+        attach(attempt, () -> {});
+      }
+    }
+    handles.reopenAll();
+    inodes.listedDirectories().forEach(listings::refresh);
+  }
+}

@@ -1,0 +1,59 @@
+package dev.mosey.node.files.mount;
+
+/** A request of the kernel. It is answered once; later answers are ignored. */
+final class FuseRequest {
+  static final int LOOKUP = 1;
+  static final int FORGET = 2;
+  static final int GETATTR = 3;
+  static final int SETATTR = 4;
+  static final int READLINK = 5;
+  static final int SYMLINK = 6;
+  static final int MKNOD = 8;
+  static final int MKDIR = 9;
+  static final int UNLINK = 10;
+  static final int RMDIR = 11;
+  static final int RENAME = 12;
+  static final int LINK = 13;
+  static final int OPEN = 14;
+  static final int READ = 15;
+  static final int WRITE = 16;
+  static final int STATFS = 17;
+  static final int RELEASE = 18;
+  static final int FSYNC = 20;
+  static final int FLUSH = 25;
+  static final int INIT = 26;
+  static final int READDIR = 28;
+  static final int FSYNCDIR = 30;
+  static final int GETLK = 31;
+  static final int SETLK = 32;
+  static final int SETLKW = 33;
+  static final int ACCESS = 34;
+  static final int CREATE = 35;
+  static final int INTERRUPT = 36;
+  static final int IOCTL = 39;
+  static final int BATCH_FORGET = 42;
+  static final int FALLOCATE = 43;
+  static final int RENAME2 = 45;
+
+  final int opcode;
+  final long unique;
+  final long node;
+
+  /** The calling thread, or 0 for writeback. */
+  final int pid;
+
+  /** Known only for requests that change something or have to wait. */
+  Attempt attempt;
+
+  long blockedSinceMillis;
+  boolean isAnswered;
+  boolean isInterrupted;
+  boolean isWaitingForLock;
+
+  FuseRequest(int opcode, long unique, long node, int pid) {
+    this.opcode = opcode;
+    this.unique = unique;
+    this.node = node;
+    this.pid = pid;
+  }
+}

@@ -1,0 +1,45 @@
+package dev.mosey.node.files.mount;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+
+/** One open file description of a task. */
+final class Handle {
+  /** Whether the home holds the file open too. */
+  enum State {
+    LOCAL,
+    OPENING,
+    OPEN,
+    RELEASED
+  }
+
+  final long number;
+  final Inode inode;
+  final int flags;
+
+  /** The attempt that opened the file for writing; null for a read-only handle. */
+  final Attempt attempt;
+
+  final long openedMillis = Mount.now();
+  final List<IntConsumer> waiters = new ArrayList<>(0);
+  State state = State.LOCAL;
+
+  /** The error of a rejected write, which every later write and close reports. */
+  int error;
+
+  boolean hasLocked;
+  long lastChunk;
+  int sequentialChunks;
+
+  Handle(long number, Inode inode, int flags, Attempt attempt) {
+    this.number = number;
+    this.inode = inode;
+    this.flags = flags;
+    this.attempt = attempt;
+  }
+
+  boolean writes() {
+    return attempt != null;
+  }
+}

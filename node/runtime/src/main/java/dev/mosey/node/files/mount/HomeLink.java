@@ -1,0 +1,262 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.FrameSocket;
+import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.files.wire.ReliableStream;
+import dev.mosey.node.files.wire.Target;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+
+/**
+ * Sends requests to the file server and passes on its notices. While the home is unreachable,
+ * requests wait; none fails for that reason.
+ */
+final class HomeLink {
+  private static final long RECONNECT_MILLIS_MIN = 50;
+  private static final long RECONNECT_MILLIS_MAX = 1_000;
+  private static final long HEARTBEAT_MILLIS = 5_000;
+
+  /** Takes the home's answer. The frame has no further fields unless {@code errno} is 0. */
+  interface Reply {
+    void accept(int errno, Frame fields);
+  }
+
+  /** The rest of the mount. */
+  interface Listener {
+    void notice(Notice kind, Frame fields);
+
+    /** A request is about to be sent, which must not overtake a buffered write. */
+    void beforeRequest();
+
+    /**
+     * The server does not know this mount any more. Requests sent here precede the repeated ones.
+     */
+    void sessionLost(Collection<Call> unanswered, boolean hasRebooted, long lastContactMillis);
+  }
+
+  /** A request. The caller appends its fields to the frame before sending it. */
+  static final class Call {
+    final Op op;
+    final Attempt attempt;
+    final Frame frame;
+
+    /** Whether executing the request twice does no harm. */
+    boolean isRepeatable;
+
+    /** Whether the request may have reached the server. */
+    boolean wasTransmitted;
+
+    private final long number;
+    private final List<Runnable> followers = new ArrayList<>(0);
+    private Reply reply;
+
+    private Call(Op op, long number, Attempt attempt, int capacity) {
+      this.op = op;
+      this.number = number;
+      this.attempt = attempt;
+      this.frame =
+          new Frame(capacity).put(op).put(number).put(attempt == null ? 0 : attempt.number);
+      this.isRepeatable = !op.isChange() || op == Op.FSYNC || op == Op.LOCK;
+    }
+
+    /** Runs after the reply has been handled. */
+    void then(Runnable follower) {
+      followers.add(follower);
+    }
+  }
+
+  private final String mountId;
+  private final Map<Long, Call> unanswered = new LinkedHashMap<>();
+  private final List<Frame> deferred = new ArrayList<>();
+  private Listener listener;
+  private ReliableStream stream = new ReliableStream();
+  private FrameSocket socket;
+  private boolean isWelcomed;
+  private long nonce;
+  private String bootId;
+  private List<String> hiddenPaths = List.of();
+  private long lastCall;
+  private long reconnectMillis = RECONNECT_MILLIS_MIN;
+  private long connectDueMillis;
+  private long heartbeatDueMillis;
+  private long lastContactMillis;
+
+  HomeLink(String mountId) {
+    this.mountId = mountId;
+  }
+
+  void listen(Listener rest) {
+    listener = rest;
+  }
+
+  FrameSocket socket() {
+    return socket;
+  }
+
+  List<String> hiddenPaths() {
+    return hiddenPaths;
+  }
+
+  /** Starts a request for an attempt, or for null if it only reads. */
+  Call begin(Op op, Attempt attempt) {
+    return begin(op, attempt, 256);
+  }
+
+  Call begin(Op op, Attempt attempt, int capacity) {
+    return new Call(op, ++lastCall, attempt, capacity);
+  }
+
+  void send(Call call, Reply reply) {
+    listener.beforeRequest();
+    sendDeferred();
+    call.reply = reply;
+    if (call.attempt != null && call.op != Op.ATTACH && call.op != Op.BARRIER) {
+      call.attempt.hasChanges = true;
+    }
+    transmit(call);
+  }
+
+  private void transmit(Call call) {
+    call.wasTransmitted = isWelcomed;
+    unanswered.put(call.number, call);
+    stream.send(call.frame);
+  }
+
+  /**
+   * Sends a request about a file. A concurrent rename can make its path stale; the home reports the
+   * rename before it answers, and the request is then sent again.
+   */
+  void send(Op op, Attempt attempt, Inode inode, Consumer<Frame> fields, Reply reply) {
+    Call call = begin(op, attempt);
+    Target target = inode.target();
+    fields.accept(target.write(call.frame));
+    send(
+        call,
+        (errno, answer) -> {
+          String path = errno == Errno.ESTALE ? inode.path() : "";
+          if (path.isEmpty() || path.equals(target.path())) {
+            reply.accept(errno, answer);
+          } else {
+            send(op, attempt, inode, fields, reply);
+          }
+        });
+  }
+
+  /** Queues a request that has no reply. It leaves with the next one, or with the next tick. */
+  void defer(Call call) {
+    deferred.add(call.frame);
+  }
+
+  boolean hasDeferred() {
+    return !deferred.isEmpty();
+  }
+
+  void sendDeferred() {
+    if (hasDeferred()) {
+      listener.beforeRequest();
+      deferred.forEach(stream::send);
+      deferred.clear();
+    }
+  }
+
+  /**
+   * Connects if that is due. The home admits a connection only for an attempt that it has placed.
+   */
+  void maintain(Collection<Attempt> attempts) {
+    long now = Mount.now();
+    if (FrameSocket.isOpen(socket)) {
+      if (now >= heartbeatDueMillis) {
+        heartbeatDueMillis = now + HEARTBEAT_MILLIS;
+        stream.acknowledge();
+      }
+      socket.flush();
+      return;
+    }
+    isWelcomed = false;
+    stream.disconnect();
+    if (now < connectDueMillis || attempts.isEmpty()) {
+      return;
+    }
+    connectDueMillis = now + reconnectMillis;
+    reconnectMillis = Math.min(RECONNECT_MILLIS_MAX, 2 * reconnectMillis);
+    List<Attempt> all = List.copyOf(attempts);
+    Attempt any = all.get(ThreadLocalRandom.current().nextInt(all.size()));
+    socket = FrameSocket.connect(Frame.of(Control.MOUNT_DATA).put(mountId).put(any.key.toString()));
+    if (socket != null) {
+      socket.send(new Frame().put(Op.PROTOCOL_VERSION).put(nonce).put(stream.received()));
+    }
+  }
+
+  void receive() {
+    socket.receive(this::received);
+  }
+
+  private void received(Frame frame, long acknowledged) {
+    if (!isWelcomed) {
+      welcomed(frame);
+    } else if (stream.accept(frame, acknowledged)) {
+      Notice kind = frame.constant(Notice.ALL);
+      if (kind == Notice.REPLY) {
+        complete(unanswered.remove(frame.number()), frame.integer(), frame);
+      } else {
+        listener.notice(kind, frame);
+      }
+    }
+    lastContactMillis = Mount.now();
+  }
+
+  private static void complete(Call call, int errno, Frame fields) {
+    if (call.attempt != null && errno == Op.FENCED && call.op != Op.DETACH) {
+      call.attempt.lose("its home no longer has this attempt placed on this node");
+    }
+    if (call.attempt != null && call.op.isChange()) {
+      call.attempt.lastChangeMillis = Mount.now();
+    }
+    call.reply.accept(errno, fields);
+    call.followers.forEach(Runnable::run);
+  }
+
+  private void welcomed(Frame welcome) {
+    long session = welcome.number();
+    long received = welcome.number();
+    String boot = welcome.text();
+    hiddenPaths = welcome.texts();
+    if (nonce != 0 && session != nonce) {
+      startOver(!boot.equals(bootId));
+    }
+    nonce = session;
+    bootId = boot;
+    isWelcomed = true;
+    reconnectMillis = RECONNECT_MILLIS_MIN;
+    unanswered.values().forEach(call -> call.wasTransmitted = true);
+    stream.resume(socket::queue, received);
+  }
+
+  private void startOver(boolean hasRebooted) {
+    listener.beforeRequest();
+    List<Call> open = List.copyOf(unanswered.values());
+    unanswered.clear();
+    deferred.clear();
+    stream = new ReliableStream();
+    listener.sessionLost(open, hasRebooted, lastContactMillis);
+    for (Call call : open) {
+      if (call.attempt == null || !call.attempt.isLost()) {
+        transmit(call);
+      }
+    }
+    for (Call call : open) {
+      if (!unanswered.containsKey(call.number)) {
+        complete(call, Errno.EIO, new Frame(0));
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.Target;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/** What the mount knows about one file of the home. */
+final class Inode {
+  private static final int DEPTH_MAX = 2048;
+
+  /** A directory entry that leads to the file. */
+  record Link(Inode parent, String name) {}
+
+  /** The kernel's name for the file. Numbers are never reused. */
+  final long number;
+
+  /** The known names; the newest is last. */
+  final List<Link> links = new ArrayList<>(1);
+
+  Attributes attributes;
+  long fetchedMillis;
+
+  /** The references that the kernel holds. */
+  long lookups;
+
+  /** Set only for the root of an export. */
+  String exportPath;
+
+  /** Null for a file, and for a directory that nobody has looked into. */
+  Listing listing;
+
+  /** Null unless the file is open. */
+  List<Handle> handles;
+
+  /** Whether the pages in the kernel may be kept when the file is opened. */
+  boolean isCacheCurrent;
+
+  /** How much of the current version the kernel has been given. */
+  long deliveredBytes;
+
+  /** Null if the home has answered all writes. */
+  HomeLink.Call lastWrite;
+
+  Inode(long number, Attributes attributes) {
+    this.number = number;
+    this.attributes = attributes;
+  }
+
+  List<Handle> openHandles() {
+    return handles == null ? List.of() : handles;
+  }
+
+  boolean hasWriter() {
+    for (Handle handle : openHandles()) {
+      if (handle.writes()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the home reports changes of this file. */
+  boolean isWatched() {
+    if (attributes.isDirectory()) {
+      return listing != null && listing.isWatched;
+    }
+    for (Link link : links) {
+      if (link.parent().isWatched()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the path on the home, or "" if none is known. */
+  String path() {
+    Deque<String> names = new ArrayDeque<>();
+    Inode at = this;
+    // Notices about nested renames can form a cycle for a moment.
+    while (at.exportPath == null && !at.links.isEmpty() && names.size() < DEPTH_MAX) {
+      names.push(at.links.getLast().name());
+      at = at.links.getLast().parent();
+    }
+    if (at.exportPath == null) {
+      return "";
+    }
+    names.push(at.exportPath);
+    return String.join("/", names);
+  }
+
+  /** Names the file for the home, through a writable handle if it has one. */
+  Target target() {
+    long through = 0;
+    for (Handle handle : openHandles()) {
+      if (handle.state == Handle.State.OPEN && (through == 0 || handle.writes())) {
+        through = handle.number;
+      }
+    }
+    return new Target(through, path(), exportPath == null ? attributes.id() : FileId.ANY);
+  }
+}

@@ -1,0 +1,53 @@
+package dev.mosey.node.files.mount;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntConsumer;
+
+/** What the mount knows about the entries of one directory. */
+final class Listing {
+  /** One entry as {@code readdir} returns it. The cookie is the position after it. */
+  record Item(String name, long cookie, long inode, int type) {}
+
+  /** A run of entries in the home's order, starting at a cookie. */
+  record Page(long start, List<Item> items, boolean isLast) {
+    /** Returns the index at which to continue, or -1 if the position is on another page. */
+    int indexAfter(long cookie) {
+      if (cookie == start) {
+        return 0;
+      }
+      for (int i = 0; i < items.size(); i++) {
+        if (items.get(i).cookie() == cookie) {
+          return i + 1 < items.size() || isLast ? i + 1 : -1;
+        }
+      }
+      return -1;
+    }
+  }
+
+  final Map<String, Inode> entries = new HashMap<>();
+
+  /** Names that the kernel has cached as missing. */
+  final Set<String> absent = new HashSet<>();
+
+  /** Whether a name that is not in {@link #entries} does not exist. */
+  boolean isComplete;
+
+  /** Whether names are looked up one by one, because the directory is huge or unreadable. */
+  boolean isLookedUpByName;
+
+  boolean isWatched;
+  long fetchedMillis;
+
+  /** The page that was fetched last, or null. A scan that has begun may go on using it. */
+  Page page;
+
+  /** Whether a new scan may use the page. */
+  boolean isPageCurrent;
+
+  /** Who waits for the first page; null unless it has been requested. */
+  List<IntConsumer> waiters;
+}

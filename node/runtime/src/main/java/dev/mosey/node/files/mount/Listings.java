@@ -1,0 +1,257 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.CachePolicy;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/** Fetches directory listings from the home and keeps them current. */
+final class Listings {
+  private final InodeTable inodes;
+  private final HomeLink home;
+  private final Notifier notifier;
+  private final List<Runnable> barriers = new ArrayList<>();
+
+  /** Directories whose entries the kernel has cached, although the home reports no changes. */
+  private final Set<Inode> scannedUnwatched = new HashSet<>();
+
+  private int refreshes;
+  private long barrierMillis;
+  private boolean isSaturated;
+
+  Listings(InodeTable inodes, HomeLink home, Notifier notifier) {
+    this.inodes = inodes;
+    this.home = home;
+    this.notifier = notifier;
+  }
+
+  boolean isFresh(boolean isWatched, long fetchedMillis) {
+    return CachePolicy.isFresh(isWatched, fetchedMillis, barrierMillis, Mount.now());
+  }
+
+  /** Returns whether the home has refused a watch, so that a new mount might do better. */
+  boolean isSaturated() {
+    return isSaturated;
+  }
+
+  /** Continues when everything that the home has reported so far has reached the kernel. */
+  void barrier(Runnable next) {
+    expireUnwatched();
+    if (refreshes == 0) {
+      notifier.then(next);
+    } else {
+      barriers.add(next);
+    }
+  }
+
+  void expireUnwatched() {
+    barrierMillis = Mount.now();
+    scannedUnwatched.forEach(notifier::invalidate);
+    scannedUnwatched.clear();
+  }
+
+  void invalidateEntry(Inode directory, String name) {
+    notifier.invalidate(directory, name);
+  }
+
+  void noteScan(Inode directory) {
+    if (!directory.isWatched()) {
+      scannedUnwatched.add(directory);
+    }
+  }
+
+  /** Fetches the first page of a directory, unless that is already under way. */
+  void list(Inode directory, IntConsumer next) {
+    Listing listing = inodes.listingOf(directory);
+    if (listing.waiters != null) {
+      listing.waiters.add(next);
+      return;
+    }
+    listing.waiters = new ArrayList<>(List.of(next));
+    fetchPage(
+        directory,
+        0,
+        errno -> {
+          List<IntConsumer> waiters = listing.waiters;
+          listing.waiters = null;
+          waiters.forEach(waiter -> waiter.accept(errno));
+        });
+  }
+
+  void fetchPage(Inode directory, long cookie, IntConsumer next) {
+    home.send(
+        Op.LIST,
+        null,
+        directory,
+        frame -> frame.put(cookie),
+        (errno, reply) -> {
+          if (errno == 0 && isStillKnown(directory)) {
+            applyPage(directory, cookie, reply);
+          }
+          next.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
+        });
+  }
+
+  /** Fetches a single entry. */
+  void lookUp(Inode directory, String name, IntConsumer next) {
+    home.send(
+        Op.LOOKUP,
+        null,
+        directory,
+        frame -> frame.put(name),
+        (errno, reply) -> {
+          if (errno == 0 && isStillKnown(directory)) {
+            setWatched(directory, reply.flag());
+            inodes.update(directory, Attributes.read(reply));
+            inodes.setEntry(directory, name, Attributes.read(reply), false);
+          }
+          next.accept(errno == 0 && directory.listing == null ? Errno.ESTALE : errno);
+        });
+  }
+
+  private boolean isStillKnown(Inode directory) {
+    if (directory.lookups == 0) {
+      inodes.listingOf(directory);
+      inodes.discardListing(directory);
+    }
+    return directory.lookups > 0;
+  }
+
+  private void setWatched(Inode directory, boolean isWatched) {
+    Listing listing = inodes.listingOf(directory);
+    if (listing.isWatched != isWatched) {
+      // The entries were cached under the other rule, or may have changed unnoticed.
+      boolean wasWatched = listing.isWatched;
+      inodes.dropNames(directory, inode -> wasWatched || inode.lookups == 0);
+      listing.isWatched = isWatched;
+      if (isWatched) {
+        List.copyOf(listing.entries.keySet())
+            .forEach(name -> refreshing(done -> lookUp(directory, name, done)));
+      } else {
+        notifier.invalidate(directory);
+      }
+    }
+    isSaturated |= !isWatched;
+  }
+
+  private void applyPage(Inode directory, long start, Frame reply) {
+    inodes.update(directory, Attributes.read(reply));
+    setWatched(directory, reply.flag());
+    Listing listing = directory.listing;
+    boolean wasComplete = listing.isComplete;
+    listing.isPageCurrent = true;
+    Set<String> missing = new HashSet<>(start == 0 ? listing.entries.keySet() : Set.of());
+    List<Listing.Item> items = new ArrayList<>();
+    for (String name = reply.text(); !name.isEmpty(); name = reply.text()) {
+      long cookie = reply.number();
+      Attributes file = Attributes.read(reply);
+      if (file != null) {
+        missing.remove(name);
+        inodes.setEntry(directory, name, file, false);
+      }
+      Attributes shown = file != null ? file : dotEntry(directory, name).attributes;
+      items.add(new Listing.Item(name, cookie, shown.id().inode(), shown.type()));
+    }
+    boolean isLast = reply.flag();
+    if (start == 0) {
+      if (isLast) {
+        missing.forEach(name -> inodes.setEntry(directory, name, null, false));
+      }
+      listing.isComplete = isLast;
+      listing.isLookedUpByName = !isLast;
+      listing.fetchedMillis = Mount.now();
+    }
+    if (wasComplete && !listing.isPageCurrent) {
+      notifier.invalidate(directory);
+    }
+    listing.page = new Listing.Page(start, items, isLast);
+    listing.isPageCurrent = true;
+  }
+
+  private static Inode dotEntry(Inode directory, String name) {
+    return name.equals(".") || directory.links.isEmpty()
+        ? directory
+        : directory.links.getLast().parent();
+  }
+
+  void notice(Notice kind, Frame fields) {
+    if (kind == Notice.DIRECTORY_CHANGED) {
+      Inode directory = inodes.find(FileId.read(fields));
+      if (directory != null) {
+        refresh(directory);
+      }
+      return;
+    }
+    Attributes attributes = Attributes.read(fields);
+    Inode inode = inodes.find(attributes.id());
+    if (inode != null && inode.attributes.isSameFile(attributes)) {
+      inodes.update(inode, attributes);
+      while (inode.listing != null && fields.hasMore()) {
+        entryChanged(inode, fields.text(), fields.flag(), Attributes.read(fields));
+      }
+    }
+  }
+
+  private void entryChanged(Inode directory, String name, boolean wasWritten, Attributes file) {
+    Inode old = directory.listing.entries.get(name);
+    boolean looksUnchanged = old != null && file != null && old.attributes.isSameVersion(file);
+    Inode inode = inodes.setEntry(directory, name, file, false);
+    if (inode != old || (inode == null && !directory.listing.isComplete)) {
+      inodes.changed(directory);
+    } else if (wasWritten && looksUnchanged && !file.isDirectory() && !inode.hasWriter()) {
+      // Timestamps can be too coarse to show a second write of the same size.
+      inodes.changed(inode);
+    }
+  }
+
+  /** Compares everything that is cached of a directory with the home, after events were lost. */
+  void refresh(Inode directory) {
+    if (directory.listing == null) {
+      return;
+    }
+    refreshing(
+        done ->
+            fetchPage(
+                directory,
+                0,
+                errno -> {
+                  finishRefresh(directory, errno);
+                  done.accept(errno);
+                }));
+  }
+
+  private void finishRefresh(Inode directory, int errno) {
+    Listing listing = directory.listing;
+    inodes.changed(directory);
+    if (errno != 0) {
+      inodes.discardListing(directory);
+    } else if (!listing.isComplete) {
+      inodes.dropNames(directory, inode -> inode.lookups == 0);
+      for (String name : List.copyOf(listing.entries.keySet())) {
+        refreshing(done -> lookUp(directory, name, done));
+      }
+    }
+  }
+
+  /** Runs a step that barriers must wait for. */
+  private void refreshing(Consumer<IntConsumer> step) {
+    refreshes++;
+    step.accept(
+        errno -> {
+          if (--refreshes == 0) {
+            List<Runnable> waiting = List.copyOf(barriers);
+            barriers.clear();
+            waiting.forEach(notifier::then);
+          }
+        });
+  }
+}

@@ -1,0 +1,142 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.LockKind;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.ByteRanges;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * Hands a migrating task's locks to its home, and takes them over on the next host. {@code
+ * node/keeper/live/locks.c} has each possible owner identify itself with a lock test.
+ */
+final class LockHandover {
+  private static final long FIRST_LABEL = 1L << 62;
+
+  /** A handover that is under way. */
+  static final class State {
+    final boolean isAdopting;
+    final Set<Locks.Owner> owners = new HashSet<>();
+
+    State(boolean isAdopting) {
+      this.isAdopting = isAdopting;
+    }
+  }
+
+  private final FuseDevice device;
+  private final HomeLink home;
+  private final Handles handles;
+  private final Locks locks;
+
+  LockHandover(FuseDevice device, HomeLink home, Handles handles, Locks locks) {
+    this.device = device;
+    this.home = home;
+    this.handles = handles;
+    this.locks = locks;
+  }
+
+  /** Returns whether a GETLK request with these arguments is an owner's introduction. */
+  static boolean isIntroduction(FuseRequest request, ByteBuffer in) {
+    return request.opcode == FuseRequest.GETLK
+        && request.attempt.handover != null
+        && in.getLong(in.position() + 2 * Long.BYTES) >= FIRST_LABEL;
+  }
+
+  /** Reports a conflict if the attempt has any lock on the file. */
+  void introduce(FuseRequest request, ByteBuffer in) {
+    Handle handle = handles.get(in.getLong());
+    long owner = in.getLong();
+    long label = in.getLong();
+    Attempt attempt = request.attempt;
+    boolean isLocked = locks.of(attempt).stream().anyMatch(each -> each.inode == handle.inode);
+    IntConsumer answer =
+        errno -> {
+          if (errno == 0) {
+            device
+                .begin()
+                .putLong(0)
+                .putLong(0)
+                .putInt(isLocked ? Flags.F_WRLCK : Flags.F_UNLCK)
+                .putInt(0);
+            device.send(request);
+          } else {
+            device.answer(request, errno);
+          }
+        };
+    if (!isLocked && !attempt.handover.isAdopting) {
+      answer.accept(0);
+      return;
+    }
+    // The home executes requests in order, so the second reply completes both.
+    handles.whenOpen(
+        handle,
+        errno -> {
+          if (errno != 0) {
+            answer.accept(errno);
+            return;
+          }
+          transfer(attempt, handle, owner, LockKind.RANGE, label, () -> {});
+          transfer(attempt, handle, owner, LockKind.WHOLE_FILE, label, () -> answer.accept(0));
+        });
+  }
+
+  /** A failure shows when the handover is completed, because the owner is missing then. */
+  private void transfer(
+      Attempt attempt, Handle handle, long id, LockKind kind, long label, Runnable next) {
+    State state = attempt.handover;
+    Locks.Owner known = locks.find(handle.inode, kind, id);
+    boolean isDue =
+        state.isAdopting ? known == null : known != null && !state.owners.contains(known);
+    HomeLink.Call call =
+        home.begin(isDue ? state.isAdopting ? Op.ADOPT_LOCK : Op.PARK_LOCK : Op.BARRIER, attempt);
+    call.frame.put(handle.number).put(id).put(kind).put(label + " " + kind);
+    for (ByteRanges.Range range :
+        known == null ? List.<ByteRanges.Range>of() : known.ranges.all()) {
+      call.frame.put(range.first()).put(range.last()).put(range.isExclusive());
+    }
+    home.send(
+        call,
+        (errno, reply) -> {
+          if (isDue && errno == 0 && (known != null || reply.hasMore())) {
+            Locks.Owner owner = known != null ? known : locks.add(handle, kind, id, attempt);
+            while (reply.hasMore()) {
+              owner.ranges.lock(reply.number(), reply.number(), reply.flag());
+            }
+            state.owners.add(owner);
+          }
+          next.run();
+        });
+  }
+
+  /** Returns "" if the home now holds every lock of the attempt, and otherwise the reason. */
+  String checkParked(Attempt attempt) {
+    return locks.of(attempt).stream()
+        .filter(owner -> attempt.handover == null || !attempt.handover.owners.contains(owner))
+        .map(
+            owner ->
+                "the job's lock on "
+                    + FileNames.shown(owner.inode.path())
+                    + " cannot be handed over")
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Has the home drop its own hold on the locks. The result is "" if all have been adopted. */
+  void complete(Attempt attempt, Consumer<String> result) {
+    int adopted = attempt.handover == null ? 0 : attempt.handover.owners.size();
+    attempt.handover = null;
+    home.send(
+        home.begin(Op.UNPARK_LOCKS, attempt),
+        (errno, reply) ->
+            result.accept(
+                errno == 0 && adopted > 0 && reply.integer() == adopted
+                    ? ""
+                    : "the file locks that the job held at its checkpoint have been released"));
+  }
+}

@@ -1,0 +1,222 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Op;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
+
+/** Answers the kernel's questions about names and attributes, from the cache where possible. */
+final class Lookups {
+  private static final int DIRENT_HEADER_BYTES = 24;
+  private static final long STATFS_LIFETIME_MILLIS = 1_000;
+  private static final int DEVICE_BITS_SHIFT = 48;
+
+  private record Usage(long[] numbers, long expiryMillis) {}
+
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Listings listings;
+  private final HomeLink home;
+  private final Writes writes;
+  private final HiddenNames hidden;
+  private final Map<Long, Usage> usageByDevice = new HashMap<>();
+
+  Lookups(
+      FuseDevice device,
+      InodeTable inodes,
+      Listings listings,
+      HomeLink home,
+      Writes writes,
+      HiddenNames hidden) {
+    this.device = device;
+    this.inodes = inodes;
+    this.listings = listings;
+    this.home = home;
+    this.writes = writes;
+    this.hidden = hidden;
+  }
+
+  void lookup(FuseRequest request, Inode directory, String name) {
+    Listing listing = inodes.listingOf(directory);
+    Inode known = listing.entries.get(name);
+    boolean isKnown =
+        known != null
+            ? listings.isFresh(listing.isWatched, known.fetchedMillis)
+            : (listing.isComplete || listing.absent.contains(name))
+                && listings.isFresh(listing.isWatched, listing.fetchedMillis);
+    IntConsumer answer = errno -> answerLookup(request, directory, name, errno);
+    if ((directory.attributes.access() & Flags.X_OK) == 0) {
+      device.answer(request, Errno.EACCES);
+    } else if (isKnown) {
+      answer.accept(0);
+    } else if (listing.isLookedUpByName) {
+      listings.lookUp(directory, name, answer);
+    } else {
+      listings.list(
+          directory,
+          errno -> {
+            if (errno == 0 && directory.listing.isComplete) {
+              answer.accept(0);
+            } else {
+              listing.isLookedUpByName |= errno == Errno.EACCES;
+              listings.lookUp(directory, name, answer);
+            }
+          });
+    }
+  }
+
+  private void answerLookup(FuseRequest request, Inode directory, String name, int errno) {
+    if (errno != 0) {
+      // Nothing exists in a directory that has been removed.
+      device.answer(request, directory.attributes.links() == 0 ? Errno.ENOENT : errno);
+      return;
+    }
+    Inode inode = directory.listing.entries.get(name);
+    if (inode == null) {
+      Inode link = hidden.find(request, directory, name);
+      if (link == null && directory.isWatched()) {
+        inodes.setAbsent(directory, name);
+      }
+      device.answerEntry(request, link, link == null && directory.isWatched());
+    } else if (inode.lastWrite == null) {
+      device.answerEntry(request, inode, directory.isWatched());
+    } else {
+      // An older size would make the kernel cut off data that has already been written.
+      writes.afterWrites(
+          inode,
+          () -> {
+            if (directory.listing != null && directory.listing.entries.get(name) == inode) {
+              device.answerEntry(request, inode, directory.isWatched());
+            } else {
+              lookup(request, directory, name);
+            }
+          });
+    }
+  }
+
+  void getAttributes(FuseRequest request, Inode inode) {
+    whenFresh(request, inode, () -> device.answerAttributes(request, inode));
+  }
+
+  void access(FuseRequest request, Inode inode, int wanted) {
+    Runnable answer =
+        () -> device.answer(request, (wanted & ~inode.attributes.access()) == 0 ? 0 : Errno.EACCES);
+    if (!inode.links.isEmpty() && inode.links.getLast().parent().isWatched()) {
+      answer.run();
+    } else {
+      whenFresh(request, inode, answer);
+    }
+  }
+
+  private void whenFresh(FuseRequest request, Inode inode, Runnable next) {
+    boolean isFresh =
+        inode.fetchedMillis != 0 && listings.isFresh(inode.isWatched(), inode.fetchedMillis);
+    if (isFresh || inode.attributes.links() == 0 || hidden.isLink(inode)) {
+      writes.afterWrites(inode, next);
+      return;
+    }
+    home.send(
+        Op.STAT,
+        null,
+        inode,
+        frame -> {},
+        (errno, reply) -> {
+          if (errno == 0) {
+            inodes.update(inode, Attributes.read(reply));
+          } else if (errno == Errno.ESTALE && inode.links.isEmpty() && inode.exportPath == null) {
+            inodes.store(inode, inode.attributes.unlinked());
+          } else {
+            listings.expireUnwatched();
+            device.answer(request, errno);
+            return;
+          }
+          next.run();
+        });
+  }
+
+  void readDirectory(FuseRequest request, Inode directory, long cookie, int room) {
+    Listing listing = inodes.listingOf(directory);
+    boolean isUsable =
+        listing.page != null
+            && (cookie != 0
+                || (listing.isPageCurrent
+                    && listings.isFresh(listing.isWatched, listing.fetchedMillis)));
+    int index = isUsable ? listing.page.indexAfter(cookie) : -1;
+    if (index >= 0) {
+      answerItems(request, directory, index, room);
+      return;
+    }
+    listings.fetchPage(
+        directory,
+        cookie,
+        errno -> {
+          if (errno == 0) {
+            answerItems(request, directory, 0, room);
+          } else {
+            device.answer(request, errno);
+          }
+        });
+  }
+
+  private void answerItems(FuseRequest request, Inode directory, int from, int room) {
+    List<Listing.Item> items = directory.listing.page.items();
+    listings.noteScan(directory);
+    ByteBuffer out = device.begin();
+    int end = out.position() + room;
+    for (Listing.Item item : items.subList(from, items.size())) {
+      int padded = (item.name().length() + 7) & ~7;
+      if (out.position() + DIRENT_HEADER_BYTES + padded > end) {
+        break;
+      }
+      out.putLong(item.inode()).putLong(item.cookie());
+      out.putInt(item.name().length()).putInt(item.type() >> 12);
+      out.put(Arrays.copyOf(item.name().getBytes(StandardCharsets.ISO_8859_1), padded));
+    }
+    device.send(request);
+  }
+
+  /** CRIU asks once for every open file, so the answer is cached briefly. */
+  void statfs(FuseRequest request, Inode inode) {
+    long key = inode.attributes.id().inode() >>> DEVICE_BITS_SHIFT;
+    Usage known = usageByDevice.get(key);
+    if (known != null && Mount.now() < known.expiryMillis()) {
+      answerUsage(request, known.numbers());
+      return;
+    }
+    home.send(
+        Op.STATFS,
+        null,
+        inode,
+        frame -> {},
+        (errno, reply) -> {
+          if (errno != 0) {
+            device.answer(request, errno);
+            return;
+          }
+          long[] numbers = new long[8];
+          Arrays.setAll(numbers, unused -> reply.number());
+          usageByDevice.put(key, new Usage(numbers, Mount.now() + STATFS_LIFETIME_MILLIS));
+          answerUsage(request, numbers);
+        });
+  }
+
+  private void answerUsage(FuseRequest request, long[] numbers) {
+    ByteBuffer out = device.begin();
+    for (int i = 0; i < numbers.length; i++) {
+      if (i < 5) {
+        out.putLong(numbers[i]);
+      } else {
+        out.putInt((int) numbers[i]);
+      }
+    }
+    out.put(new byte[28]);
+    device.send(request);
+  }
+}

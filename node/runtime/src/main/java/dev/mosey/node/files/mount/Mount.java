@@ -1,0 +1,203 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.linux.Poller;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.FrameSocket;
+import dev.mosey.node.files.wire.MountLayout;
+import java.io.File;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The main loop of a mount. It serves the kernel, the home and its own daemon. */
+public final class Mount {
+  private static final int DEVICE_SLOT = 0;
+  private static final int HOME_SLOT = 1;
+  private static final int CONTROL_SLOT = 2;
+  private static final int DAEMON_SLOT = 3;
+  private static final int TICK_MILLIS = 10;
+  private static final int BUSY_TICK_MILLIS = 100;
+  private static final int SECOND_MILLIS = 1_000;
+  private static final int REQUESTS_PER_TURN = 16;
+  private static final long DAEMON_START_MILLIS = 300_000;
+  private static final long START_NANOS = System.nanoTime();
+
+  private final Poller poller = new Poller(4);
+  private final FuseDevice device;
+  private final HomeLink home;
+  private final RequestDispatcher dispatcher;
+  private final Attempts attempts;
+  private final Frame hello;
+  private FrameSocket control;
+  private long connectedMillis = now();
+  private long connectDueMillis;
+  private long tickDueMillis;
+  private long statusDueMillis;
+  private boolean isReady;
+  private boolean isDismissed;
+
+  private Mount(String id, long daemonPid, FuseDevice device, MountLayout layout, String entry) {
+    this.device = device;
+    poller.set(DAEMON_SLOT, (int) Libc.SYSCALL.call(Flags.SYS_PIDFD_OPEN, daemonPid, 0), false);
+    this.home = new HomeLink(id);
+    this.dispatcher = new RequestDispatcher(device, poller, home, layout);
+    this.attempts = dispatcher.attempts();
+    this.hello = layout.write(Frame.of(Control.MOUNT_HELLO).put(id).put(entry));
+  }
+
+  /**
+   * Is started by {@code mosd-view}. The arguments are the mount's id and the daemon's process id,
+   * followed by those that {@code view/create.c} describes.
+   */
+  public static void main(String[] arguments) throws IOException {
+    int[] numbers = new int[4];
+    Arrays.setAll(numbers, i -> Integer.parseInt(arguments[2 + i]));
+    String privateDirectory = arguments[7];
+    Frame paths = new Frame(System.in.readAllBytes());
+    MountLayout layout = new MountLayout(paths.texts(), paths.texts(), privateDirectory);
+    FuseDevice device = new FuseDevice(numbers[0], numbers[2], numbers[3]);
+    new File(privateDirectory).deleteOnExit();
+    new Mount(arguments[0], Long.parseLong(arguments[1]), device, layout, arguments[6])
+        .run(numbers[1]);
+  }
+
+  /** Monotonic milliseconds, always greater than 0. */
+  static long now() {
+    return (System.nanoTime() - START_NANOS) / 1_000_000 + SECOND_MILLIS;
+  }
+
+  /** The pipe delivers a byte when {@code mosd-view} has bound the exports, which needs answers. */
+  private void run(int setupPipe) {
+    poller.set(DEVICE_SLOT, device.descriptor(), false);
+    poller.set(CONTROL_SLOT, setupPipe, false);
+    while (!isDismissed) {
+      FrameSocket.register(home.socket(), poller, HOME_SLOT);
+      poller.await(timeoutMillis());
+      if (poller.isReady(HOME_SLOT)) {
+        home.receive();
+      }
+      for (int i = 0; i < REQUESTS_PER_TURN && poller.isReady(DEVICE_SLOT); i++) {
+        FuseRequest request = device.next();
+        if (request == null) {
+          break;
+        }
+        dispatcher.dispatch(request);
+        if (!request.isAnswered) {
+          break;
+        }
+      }
+      if (isReady) {
+        serveDaemon();
+      } else if (poller.isReady(CONTROL_SLOT)) {
+        isReady = Libc.READ.attempt(setupPipe, new NativeBuffer(1).address(), 1) == 1;
+        isDismissed = !isReady;
+        serveDaemon();
+      }
+      runTimers();
+      home.maintain(attempts.all());
+    }
+  }
+
+  private int timeoutMillis() {
+    if (dispatcher.hasTimedWork()) {
+      return TICK_MILLIS;
+    }
+    boolean isBusy =
+        !device.blocked().isEmpty()
+            || !FrameSocket.isOpen(control)
+            || (!FrameSocket.isOpen(home.socket()) && !attempts.all().isEmpty());
+    return isBusy ? BUSY_TICK_MILLIS : SECOND_MILLIS;
+  }
+
+  private void runTimers() {
+    long now = now();
+    if (now >= tickDueMillis) {
+      tickDueMillis = now + TICK_MILLIS;
+      dispatcher.tick();
+    }
+    if (now >= statusDueMillis) {
+      statusDueMillis = now + (device.blocked().isEmpty() ? SECOND_MILLIS : BUSY_TICK_MILLIS);
+      dispatcher.tickEverySecond();
+      freeDyingTasks(now);
+      reportStatus(now);
+    }
+  }
+
+  /** Even SIGKILL cannot end a process whose request has been read and not answered. */
+  private void freeDyingTasks(long now) {
+    for (FuseRequest request : List.copyOf(device.blocked().values())) {
+      if (now - request.blockedSinceMillis >= BUSY_TICK_MILLIS && attempts.isDying(request.pid)) {
+        device.answer(request, Errno.EINTR);
+      }
+    }
+  }
+
+  private void reportStatus(long now) {
+    if (!FrameSocket.isOpen(control)) {
+      return;
+    }
+    Map<Attempt, Long> blockedMillis = new HashMap<>();
+    for (FuseRequest request : device.blocked().values()) {
+      if (!request.isWaitingForLock) {
+        blockedMillis.putIfAbsent(request.attempt, now - request.blockedSinceMillis);
+      }
+    }
+    Frame status = Frame.of(Control.STATUS).put(dispatcher.isSaturated());
+    for (Attempt attempt : attempts.all()) {
+      status.put(attempt.key.toString()).put(attempt.isLost()).put(attempt.transferredBytes);
+      status.put(attempt.waitedMillis).put(blockedMillis.getOrDefault(attempt, 0L));
+    }
+    control.send(status);
+  }
+
+  /**
+   * A new daemon in the same process takes the mount over. If the process ends, so do the tasks.
+   */
+  private void serveDaemon() {
+    if (FrameSocket.isOpen(control)) {
+      connectedMillis = now();
+      if (poller.isReady(CONTROL_SLOT)) {
+        control.flush();
+        control.receive((frame, unused) -> obey(frame));
+      }
+    } else if (poller.isReady(DAEMON_SLOT) || now() - connectedMillis > DAEMON_START_MILLIS) {
+      isDismissed = true;
+    } else if (!isDismissed && now() >= connectDueMillis) {
+      connectDueMillis = now() + BUSY_TICK_MILLIS;
+      control = FrameSocket.connect(hello);
+    }
+    FrameSocket.register(control, poller, CONTROL_SLOT);
+  }
+
+  private void obey(Frame frame) {
+    Control kind = frame.constant(Control.ALL);
+    if (kind == Control.EXIT) {
+      isDismissed = true;
+      return;
+    }
+    String key = frame.text();
+    Attempt attempt = attempts.find(key);
+    if (kind == Control.RELEASE && attempt != null) {
+      dispatcher.lifecycle().release(attempt);
+    } else if (kind == Control.FINISH && attempt != null) {
+      dispatcher.lifecycle().finish(attempt, () -> reportFinished(attempt));
+    } else if (kind == Control.FINISH) {
+      reportFinished(new Attempt(0, AttemptKey.parse(key))); // It ended before it entered.
+    }
+  }
+
+  private void reportFinished(Attempt attempt) {
+    if (FrameSocket.isOpen(control)) {
+      Frame finished = Frame.of(Control.FINISHED).put(attempt.key.toString()).put(attempt.outcome);
+      control.send(finished.put(attempt.reason).put(attempt.hiddenPath));
+    }
+  }
+}

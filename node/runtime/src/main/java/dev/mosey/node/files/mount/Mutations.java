@@ -1,0 +1,255 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Op;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Has the home change names and attributes, and answers the kernel when that is done. */
+final class Mutations {
+  private static final int FATTR_MODE = 1;
+  private static final int FATTR_SIZE = 1 << 3;
+  private static final int FATTR_ATIME = 1 << 4;
+  private static final int FATTR_MTIME = 1 << 5;
+  private static final int FATTR_ATIME_NOW = 1 << 7;
+  private static final int FATTR_MTIME_NOW = 1 << 8;
+  private static final int RETRIES_REMEMBERED_MAX = 1_000;
+
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final Listings listings;
+  private final HomeLink home;
+  private final Handles handles;
+  private final ChunkCache chunks;
+
+  /** The name for which each thread was last told to look again. */
+  private final Map<Integer, String> retried = new HashMap<>();
+
+  Mutations(
+      FuseDevice device,
+      InodeTable inodes,
+      Listings listings,
+      HomeLink home,
+      Handles handles,
+      ChunkCache chunks) {
+    this.device = device;
+    this.inodes = inodes;
+    this.listings = listings;
+    this.home = home;
+    this.handles = handles;
+    this.chunks = chunks;
+  }
+
+  /** Adds a directory, a special file, a symbolic link or a hard link. */
+  void add(FuseRequest request, Op op, Inode directory, String name, Consumer<Frame> fields) {
+    changeEntry(
+        request,
+        op,
+        directory,
+        name,
+        fields,
+        file -> {
+          Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
+          device.answerEntry(request, inode, directory.isWatched());
+        });
+  }
+
+  void create(FuseRequest request, Inode directory, String name, int flags, int mode, int umask) {
+    long number = handles.nextNumber();
+    changeEntry(
+        request,
+        Op.CREATE,
+        directory,
+        name,
+        frame -> frame.put(mode).put(umask).put(flags).put(number),
+        file -> {
+          Inode inode = inodes.setEntry(directory, name, file, !request.isAnswered);
+          Handle handle = handles.add(number, inode, flags, request.attempt);
+          handle.state = Handle.State.OPEN;
+          if (request.isAnswered) {
+            handles.release(handle);
+          } else {
+            handles.answer(request, handle, device.beginEntry(inode, directory.isWatched()));
+          }
+        });
+  }
+
+  void remove(FuseRequest request, Inode directory, String name, boolean isDirectory) {
+    holdOpen(directory, name);
+    changeEntry(
+        request,
+        Op.REMOVE,
+        directory,
+        name,
+        frame -> frame.put(isDirectory),
+        removed -> {
+          updateOwn(removed);
+          inodes.setEntry(directory, name, null, !request.isAnswered);
+          device.answer(request, 0);
+        });
+  }
+
+  private void changeEntry(
+      FuseRequest request,
+      Op op,
+      Inode directory,
+      String name,
+      Consumer<Frame> fields,
+      Consumer<Attributes> done) {
+    home.send(
+        op,
+        request.attempt,
+        directory,
+        frame -> fields.accept(frame.put(name)),
+        (errno, reply) -> {
+          if (errno == 0) {
+            directoryChanged(request, directory, Attributes.read(reply));
+            done.accept(Attributes.read(reply));
+          } else {
+            fail(request, name, errno);
+          }
+        });
+  }
+
+  void rename(FuseRequest request, Inode from, String name, Inode to, String newName, int flags) {
+    holdOpen(to, newName);
+    home.send(
+        Op.RENAME,
+        request.attempt,
+        from,
+        frame -> to.target().write(frame.put(name)).put(newName).put(flags),
+        (errno, reply) -> {
+          if (errno != 0) {
+            fail(request, name, errno);
+            return;
+          }
+          directoryChanged(request, from, Attributes.read(reply));
+          directoryChanged(request, to, Attributes.read(reply));
+          Attributes left = Attributes.read(reply);
+          Attributes moved = Attributes.read(reply);
+          updateOwn(Attributes.read(reply));
+          // The kernel has moved the entries that it knew. If the home had others, they are news.
+          boolean isOwn = !request.isAnswered && isCached(from, name, moved);
+          inodes.setEntry(to, newName, moved, isOwn);
+          inodes.setEntry(from, name, left, isOwn);
+          device.answer(request, 0);
+          if (!isOwn) {
+            listings.invalidateEntry(to, newName);
+          }
+        });
+  }
+
+  private static boolean isCached(Inode directory, String name, Attributes file) {
+    Inode cached = directory.listing == null ? null : directory.listing.entries.get(name);
+    return cached != null && file != null && cached.attributes.isSameFile(file);
+  }
+
+  private void holdOpen(Inode directory, String name) {
+    Inode inode = inodes.listingOf(directory).entries.get(name);
+    if (inode != null) {
+      handles.hold(inode);
+    }
+  }
+
+  private void updateOwn(Attributes file) {
+    Inode inode = file == null ? null : inodes.find(file.id());
+    if (inode != null) {
+      inodes.updateOwn(inode, file);
+    }
+  }
+
+  private void directoryChanged(FuseRequest request, Inode directory, Attributes now) {
+    retried.remove(request.pid);
+    inodes.listingOf(directory).isPageCurrent = false;
+    if (request.isAnswered) {
+      inodes.update(directory, now);
+    } else {
+      inodes.updateOwn(directory, now);
+    }
+  }
+
+  /**
+   * The kernel asks to create only what it believes to be missing, and to remove only what it
+   * believes to exist. If another machine was faster, {@code ESTALE} makes it look the name up
+   * again, so that the task's next {@code stat} agrees with the error. It does that only once.
+   */
+  private void fail(FuseRequest request, String name, int errno) {
+    boolean isRace = errno == Errno.EEXIST || errno == Errno.ENOENT;
+    if (retried.size() > RETRIES_REMEMBERED_MAX) {
+      retried.clear();
+    }
+    boolean isFirst = !name.equals(retried.remove(request.pid));
+    if (isRace && isFirst) {
+      retried.put(request.pid, name);
+    } else if (errno == Errno.ESTALE) {
+      listings.expireUnwatched();
+    }
+    device.answer(request, isRace && isFirst ? Errno.ESTALE : errno);
+  }
+
+  /** Takes {@code struct fuse_setattr_in}. The only owner that a task can name is itself. */
+  void setAttributes(FuseRequest request, Inode inode, ByteBuffer in) {
+    int at = in.position();
+    int valid = in.getInt(at);
+    long size = (valid & FATTR_SIZE) == 0 ? -1 : in.getLong(at + 16);
+    Frame fields = new Frame().put(size);
+    fields.put((valid & FATTR_MODE) == 0 ? -1 : in.getInt(at + 68) & 07777);
+    fields.put(in.getLong(at + 32));
+    fields.put(nanos(valid, FATTR_ATIME, FATTR_ATIME_NOW, in.getInt(at + 56)));
+    fields.put(in.getLong(at + 40));
+    // Truncating sets the time by itself, and needs only the right to write.
+    int validTimes = size >= 0 && (valid & FATTR_MTIME_NOW) != 0 ? 0 : valid;
+    fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(at + 60)));
+    changeFile(request, Op.SETATTR, inode, fields, () -> device.answerAttributes(request, inode));
+  }
+
+  private static long nanos(int valid, int given, int now, int nanos) {
+    if ((valid & now) != 0) {
+      return Flags.UTIME_NOW;
+    }
+    return (valid & given) != 0 ? nanos : Flags.UTIME_OMIT;
+  }
+
+  void fallocate(FuseRequest request, Inode inode, long offset, long length, int mode) {
+    Frame fields = new Frame().put(mode).put(offset).put(length);
+    changeFile(request, Op.FALLOCATE, inode, fields, () -> device.answer(request, 0));
+  }
+
+  private void changeFile(FuseRequest request, Op op, Inode inode, Frame fields, Runnable done) {
+    chunks.drop(inode);
+    home.send(
+        op,
+        request.attempt,
+        inode,
+        frame -> frame.putAll(fields),
+        (errno, reply) -> {
+          if (errno != 0) {
+            device.answer(request, errno);
+            return;
+          }
+          inodes.update(inode, Attributes.read(reply));
+          inodes.store(inode, Attributes.read(reply));
+          inode.deliveredBytes = 0;
+          if (request.isAnswered) {
+            inodes.changed(inode);
+          }
+          done.run();
+        });
+  }
+
+  /** The handle is null for a directory. */
+  void sync(FuseRequest request, Inode inode, Handle handle) {
+    home.send(
+        Op.FSYNC,
+        request.attempt,
+        inode,
+        frame -> {},
+        (errno, reply) ->
+            device.answer(request, errno == 0 && handle != null ? handle.error : errno));
+  }
+}

@@ -1,0 +1,101 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.linux.NativeBuffer;
+import dev.mosey.node.files.linux.Poller;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Invalidates the kernel's caches. The kernel takes locks for that which a waiting request may
+ * hold, so the thread that answers requests must never do it.
+ */
+final class Notifier {
+  private static final int INVAL_INODE = 2;
+  private static final int INVAL_ENTRY = 3;
+  private static final int HEADER_BYTES = 16;
+
+  /** No file has this name. Invalidating it only waits for the directory's lock. */
+  private static final String NO_NAME = "/";
+
+  private final int device;
+  private final Poller mainThread;
+  private final NativeBuffer message = new NativeBuffer(2048);
+  private final AtomicInteger unfinished = new AtomicInteger();
+  private final Executor thread =
+      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("notifier").factory());
+
+  Notifier(int device, Poller mainThread) {
+    this.device = device;
+    this.mainThread = mainThread;
+  }
+
+  /** Drops a file's attributes and pages. Dirty pages of shared mappings are written first. */
+  void invalidate(Inode inode) {
+    if (inode.lookups == 0) {
+      return;
+    }
+    long number = inode.number;
+    boolean isDirectory = inode.attributes.isDirectory();
+    long parent = inode.links.isEmpty() ? 0 : inode.links.getLast().parent().number;
+    submit(
+        () -> {
+          if (isDirectory) {
+            // A running readdir would otherwise cache its old entries afterwards.
+            sendEntry(number, NO_NAME);
+          }
+          if (sendInode(number) == -Errno.ENOENT && parent != 0) {
+            // A lookup has been answered with the old attributes, but has not made the inode yet.
+            sendEntry(parent, NO_NAME);
+            sendInode(number);
+          }
+        });
+  }
+
+  void invalidate(Inode directory, String name) {
+    submit(() -> sendEntry(directory.number, name));
+  }
+
+  /** Continues on the main thread when all earlier invalidations have taken effect. */
+  void then(Runnable next) {
+    if (unfinished.get() == 0) {
+      next.run();
+    } else {
+      thread.execute(() -> mainThread.post(next));
+    }
+  }
+
+  private void submit(Runnable invalidation) {
+    unfinished.incrementAndGet();
+    thread.execute(
+        () -> {
+          invalidation.run();
+          unfinished.decrementAndGet();
+        });
+  }
+
+  private long sendInode(long number) {
+    begin().putLong(number).putLong(0).putLong(0);
+    return send(INVAL_INODE);
+  }
+
+  private void sendEntry(long directory, String name) {
+    begin().putLong(directory).putInt(name.length()).putInt(0);
+    message.bytes().put(name.getBytes(StandardCharsets.ISO_8859_1)).put((byte) 0);
+    send(INVAL_ENTRY);
+  }
+
+  private ByteBuffer begin() {
+    return message.bytes().clear().position(HEADER_BYTES);
+  }
+
+  private long send(int code) {
+    ByteBuffer bytes = message.bytes();
+    bytes.putInt(0, bytes.position()).putInt(4, code).putLong(8, 0);
+    return Libc.WRITE.attempt(device, message.address(), bytes.position());
+  }
+}

@@ -1,0 +1,143 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.CachePolicy;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads file data from the home, ahead of a task that reads sequentially. */
+final class Reads {
+  private static final int CHUNK_BYTES = CachePolicy.CHUNK_BYTES;
+
+  /** Bounds the queue in front of other requests, and the host's share of the home's link. */
+  private static final int CHUNKS_IN_FLIGHT_MAX = 16;
+
+  private final FuseDevice device;
+  private final HomeLink home;
+  private final Handles handles;
+  private final ChunkCache chunks;
+  private final Attempts attempts;
+  private int chunksInFlight;
+
+  Reads(FuseDevice device, HomeLink home, Handles handles, ChunkCache chunks, Attempts attempts) {
+    this.device = device;
+    this.home = home;
+    this.handles = handles;
+    this.chunks = chunks;
+    this.attempts = attempts;
+  }
+
+  void read(FuseRequest request, Handle handle, long offset, int length) {
+    Attempt attempt = attempts.of(request.pid);
+    if (attempt != null) {
+      attempt.transferredBytes += Math.clamp(handle.inode.attributes.size() - offset, 0, length);
+    }
+    // The rest of a chunk would be dropped again by the next write or lock.
+    if (handle.inode.hasWriter() || handle.hasLocked) {
+      fetch(handle, offset, length, (errno, data) -> answerExactly(request, errno, data));
+      return;
+    }
+    long last = (offset + length - 1) / CHUNK_BYTES;
+    List<ChunkCache.Chunk> needed = new ArrayList<>();
+    for (long index = offset / CHUNK_BYTES; index <= last; index++) {
+      needed.add(chunk(handle, index));
+    }
+    readAhead(handle, last);
+    answerWhenReady(request, needed, offset, length);
+  }
+
+  private void readAhead(Handle handle, long index) {
+    if (index != handle.lastChunk) {
+      handle.sequentialChunks = index == handle.lastChunk + 1 ? handle.sequentialChunks + 1 : 0;
+      handle.lastChunk = index;
+    }
+    long end = index + CachePolicy.readAheadChunks(handle.sequentialChunks);
+    long size = handle.inode.attributes.size();
+    for (long next = index + 1;
+        next <= end && next * CHUNK_BYTES < size && chunksInFlight < CHUNKS_IN_FLIGHT_MAX;
+        next++) {
+      chunk(handle, next);
+    }
+  }
+
+  private ChunkCache.Chunk chunk(Handle handle, long index) {
+    ChunkCache.Chunk known = chunks.find(handle.inode, index);
+    if (known != null) {
+      return known;
+    }
+    ChunkCache.Chunk chunk = chunks.add(handle.inode, index);
+    chunksInFlight++;
+    fetch(
+        handle,
+        index * CHUNK_BYTES,
+        CHUNK_BYTES,
+        (errno, reply) -> {
+          chunksInFlight--;
+          chunk.error = errno;
+          if (errno == 0) {
+            chunk.data = reply.rest();
+          } else {
+            chunks.remove(chunk);
+          }
+          chunk.waiters.forEach(Runnable::run);
+          chunk.waiters.clear();
+        });
+    return chunk;
+  }
+
+  private void fetch(Handle handle, long offset, int length, HomeLink.Reply reply) {
+    handles.whenOpen(
+        handle,
+        errno -> {
+          if (errno != 0) {
+            reply.accept(errno, new Frame(0));
+            return;
+          }
+          HomeLink.Call call = home.begin(Op.READ, null);
+          call.frame.put(handle.number).put(offset).put(length);
+          home.send(call, reply);
+        });
+  }
+
+  private void answerExactly(FuseRequest request, int errno, Frame data) {
+    if (errno == 0) {
+      device.begin().put(data.rest());
+      device.send(request);
+    } else {
+      device.answer(request, errno);
+    }
+  }
+
+  private void answerWhenReady(
+      FuseRequest request, List<ChunkCache.Chunk> needed, long offset, int length) {
+    for (ChunkCache.Chunk chunk : needed) {
+      if (!chunk.isReady()) {
+        chunk.waiters.add(() -> answerWhenReady(request, needed, offset, length));
+        return;
+      }
+      if (chunk.error != 0) {
+        device.answer(request, chunk.error);
+        return;
+      }
+    }
+    ByteBuffer out = device.begin();
+    for (ChunkCache.Chunk chunk : needed) {
+      long start = chunk.index * CHUNK_BYTES;
+      int size = chunk.data.remaining();
+      int from = Math.clamp(offset - start, 0, size);
+      int count = Math.clamp(offset + length - start, 0, size) - from;
+      out.put(chunk.data.slice(from, count));
+      chunk.inode.deliveredBytes += count;
+      chunk.deliveredBytes += count;
+      if (chunk.deliveredBytes >= size) {
+        chunks.remove(chunk);
+      }
+      if (size < CHUNK_BYTES) {
+        break;
+      }
+    }
+    device.send(request);
+  }
+}

@@ -1,0 +1,300 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.linux.Poller;
+import dev.mosey.node.files.wire.FileId;
+import dev.mosey.node.files.wire.FileNames;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.MountLayout;
+import dev.mosey.node.files.wire.Notice;
+import dev.mosey.node.files.wire.Op;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** Decodes the kernel's requests and passes each to the class that answers it. */
+final class RequestDispatcher {
+  /** The size of the text in the ioctl of {@code view.h}. */
+  static final int COMMAND_BYTES = 4096;
+
+  private static final int COMMAND_IOCTL = 0xd0004d01;
+  private static final int NAME_BYTES_MAX = 255;
+
+  private final FuseDevice device;
+  private final Notifier notifier;
+  private final HomeLink home;
+  private final Attempts attempts = new Attempts();
+  private final List<Inode> exports = new ArrayList<>();
+  private final InodeTable inodes;
+  private final Inode root;
+  private final Listings listings;
+  private final Handles handles;
+  private final Reads reads;
+  private final Writes writes;
+  private final Lookups lookups;
+  private final Mutations mutations;
+  private final Locks locks;
+  private final AttemptLifecycle lifecycle;
+
+  /**
+   * Creates a file system whose root has a directory for each export, named by its index. {@code
+   * mosd-view} binds these to their paths.
+   */
+  RequestDispatcher(FuseDevice device, Poller poller, HomeLink home, MountLayout layout) {
+    this.device = device;
+    this.home = home;
+    notifier = new Notifier(device.descriptor(), poller);
+    inodes = new InodeTable(notifier, this::unwatch);
+    root = inodes.addSynthetic(Flags.S_IFDIR | 0700, "");
+    for (String directory : layout.directories()) {
+      exports.add(inodes.addSynthetic(Flags.S_IFDIR | 0700, ""));
+      exports.getLast().exportPath = FileNames.of(directory);
+    }
+    ChunkCache chunks = new ChunkCache();
+    listings = new Listings(inodes, home, notifier);
+    handles = new Handles(device, inodes, home, notifier, chunks);
+    reads = new Reads(device, home, handles, chunks, attempts);
+    writes = new Writes(device, inodes, home, chunks);
+    HiddenNames hidden =
+        new HiddenNames(
+            inodes, home, attempts, path -> FileNames.of(layout.hostPath(FileNames.text(path))));
+    lookups = new Lookups(device, inodes, listings, home, writes, hidden);
+    mutations = new Mutations(device, inodes, listings, home, handles, chunks);
+    locks = new Locks(device, inodes, listings, home, handles, notifier);
+    lifecycle =
+        new AttemptLifecycle(device, inodes, listings, home, handles, locks, attempts, exports);
+    inodes.onChange(
+        inode -> {
+          chunks.drop(inode);
+          handles.hold(inode);
+        });
+    home.listen(new HomeListener());
+  }
+
+  Attempts attempts() {
+    return attempts;
+  }
+
+  AttemptLifecycle lifecycle() {
+    return lifecycle;
+  }
+
+  boolean isSaturated() {
+    return listings.isSaturated();
+  }
+
+  private void unwatch(FileId directory) {
+    HomeLink.Call call = home.begin(Op.UNWATCH, null);
+    directory.write(call.frame);
+    home.defer(call);
+  }
+
+  /** Returns whether {@link #tick} has work to do soon. */
+  boolean hasTimedWork() {
+    return writes.hasBuffered() || home.hasDeferred() || handles.hasLocal() || locks.hasWaiters();
+  }
+
+  /** Does what was put off in the hope that it could be batched or would become unnecessary. */
+  void tick() {
+    writes.sendBuffered();
+    home.sendDeferred();
+    handles.holdOld();
+    locks.retry();
+    inodes.prune();
+  }
+
+  void tickEverySecond() {
+    listings.expireUnwatched();
+  }
+
+  void dispatch(FuseRequest request) {
+    ByteBuffer in = device.arguments();
+    switch (request.opcode) {
+      case FuseRequest.FORGET -> inodes.forget(request.node, in.getLong());
+      case FuseRequest.BATCH_FORGET -> {
+        for (in.getLong(); in.hasRemaining(); ) {
+          inodes.forget(in.getLong(), in.getLong());
+        }
+      }
+      case FuseRequest.INTERRUPT -> {
+        FuseRequest interrupted = device.blocked().get(in.getLong());
+        if (interrupted != null) {
+          interrupted.isInterrupted = true;
+        }
+      }
+      case FuseRequest.INIT -> device.answerInit(request);
+      default -> answer(request, in);
+    }
+  }
+
+  private void answer(FuseRequest request, ByteBuffer in) {
+    try {
+      Inode inode = inodes.get(request.node);
+      if (inode == root) {
+        answerForRoot(request);
+      } else {
+        route(request, inode, in);
+      }
+    } catch (Errno refused) {
+      device.answer(request, refused.number());
+    }
+    if (!request.isAnswered) {
+      request.blockedSinceMillis = Mount.now();
+      device.blocked().put(request.unique, request);
+      if (request.attempt == null) {
+        request.attempt = attempts.of(request.pid);
+      }
+    }
+  }
+
+  private void answerForRoot(FuseRequest request) {
+    if (request.opcode == FuseRequest.LOOKUP) {
+      device.answerEntry(request, exports.get(Integer.parseInt(device.name())), true);
+    } else {
+      device.answer(request, Errno.EPERM);
+    }
+  }
+
+  private void route(FuseRequest request, Inode inode, ByteBuffer in) {
+    switch (request.opcode) {
+      case FuseRequest.LOOKUP -> lookups.lookup(request, inode, name());
+      case FuseRequest.GETATTR -> lookups.getAttributes(request, inode);
+      case FuseRequest.ACCESS -> lookups.access(request, inode, in.getInt());
+      case FuseRequest.STATFS -> lookups.statfs(request, inode);
+      case FuseRequest.READDIR ->
+          lookups.readDirectory(request, inode, skip(in, 8).getLong(), in.getInt());
+      case FuseRequest.READLINK -> {
+        device.begin().put(inode.attributes.linkTarget().getBytes(StandardCharsets.ISO_8859_1));
+        device.send(request);
+      }
+      case FuseRequest.OPEN -> {
+        int flags = in.getInt();
+        if ((flags & Flags.O_ACCMODE) == Flags.O_RDONLY || mayChange(request)) {
+          handles.open(request, inode, flags, request.attempt);
+        }
+      }
+      case FuseRequest.READ ->
+          reads.read(request, handles.get(in.getLong()), in.getLong(), in.getInt());
+      case FuseRequest.WRITE -> writes.write(request, handles.get(in.getLong()), in);
+      case FuseRequest.FLUSH -> flush(request, handles.get(in.getLong()), skip(in, 8).getLong());
+      case FuseRequest.RELEASE -> {
+        Handle handle = handles.get(in.getLong());
+        locks.released(handle);
+        handles.release(handle);
+        device.answer(request, 0);
+      }
+      case FuseRequest.IOCTL -> {
+        if (skip(in, 12).getInt() != COMMAND_IOCTL) {
+          throw new Errno(Errno.ENOTTY);
+        }
+        skip(in, 16);
+        lifecycle.command(request, device.name());
+      }
+      default -> routeChange(request, inode, in);
+    }
+  }
+
+  private void routeChange(FuseRequest request, Inode inode, ByteBuffer in) {
+    Runnable change =
+        switch (request.opcode) {
+          case FuseRequest.SETATTR -> () -> mutations.setAttributes(request, inode, in);
+          case FuseRequest.CREATE, FuseRequest.MKNOD, FuseRequest.MKDIR ->
+              () -> create(request, inode, in);
+          case FuseRequest.SYMLINK, FuseRequest.LINK -> () -> link(request, inode, in);
+          case FuseRequest.UNLINK, FuseRequest.RMDIR ->
+              () -> mutations.remove(request, inode, name(), request.opcode == FuseRequest.RMDIR);
+          case FuseRequest.RENAME, FuseRequest.RENAME2 -> () -> rename(request, inode, in);
+          case FuseRequest.FALLOCATE ->
+              () ->
+                  mutations.fallocate(
+                      request, inode, skip(in, 8).getLong(), in.getLong(), in.getInt());
+          case FuseRequest.FSYNC -> () -> mutations.sync(request, inode, handles.get(in.getLong()));
+          case FuseRequest.FSYNCDIR -> () -> mutations.sync(request, inode, null);
+          case FuseRequest.GETLK, FuseRequest.SETLK, FuseRequest.SETLKW ->
+              () -> lifecycle.lock(request, in);
+          // For OPENDIR, this tells the kernel to open directories without asking.
+          default -> throw new Errno(Errno.ENOSYS);
+        };
+    if (mayChange(request)) {
+      change.run();
+    }
+  }
+
+  /** Returns false for a lost attempt, whose request waits until the daemon has killed it. */
+  private boolean mayChange(FuseRequest request) {
+    request.attempt = attempts.of(request.pid);
+    if (request.attempt == null) {
+      throw new Errno(Errno.ESTALE);
+    }
+    return !request.attempt.isLost();
+  }
+
+  private void create(FuseRequest request, Inode directory, ByteBuffer in) {
+    int flags = request.opcode == FuseRequest.CREATE ? in.getInt() : 0;
+    boolean isDirectory = request.opcode == FuseRequest.MKDIR;
+    int mode = in.getInt() | (isDirectory ? Flags.S_IFDIR : 0);
+    int umask = skip(in, request.opcode == FuseRequest.MKNOD ? 4 : 0).getInt();
+    skip(in, isDirectory ? 0 : 4);
+    if (request.opcode == FuseRequest.CREATE) {
+      mutations.create(request, directory, name(), flags, mode, umask);
+    } else {
+      mutations.add(request, Op.MKNOD, directory, name(), frame -> frame.put(mode).put(umask));
+    }
+  }
+
+  private void link(FuseRequest request, Inode directory, ByteBuffer in) {
+    if (request.opcode == FuseRequest.LINK) {
+      Inode file = inodes.get(in.getLong());
+      mutations.add(request, Op.LINK, directory, name(), frame -> file.target().write(frame));
+    } else {
+      String name = name();
+      String target = device.name();
+      mutations.add(request, Op.SYMLINK, directory, name, frame -> frame.put(target));
+    }
+  }
+
+  private void rename(FuseRequest request, Inode from, ByteBuffer in) {
+    Inode to = inodes.get(in.getLong());
+    int flags = request.opcode == FuseRequest.RENAME2 ? in.getInt() : 0;
+    skip(in, request.opcode == FuseRequest.RENAME2 ? 4 : 0);
+    mutations.rename(request, from, name(), to, name(), flags);
+  }
+
+  private void flush(FuseRequest request, Handle handle, long lockOwner) {
+    Runnable answer = () -> device.answer(request, handle.error);
+    locks.closed(request, handle.inode, lockOwner, () -> writes.afterWrites(handle.inode, answer));
+  }
+
+  private String name() {
+    String name = device.name();
+    if (name.length() > NAME_BYTES_MAX) {
+      throw new Errno(Errno.ENAMETOOLONG);
+    }
+    return name;
+  }
+
+  private static ByteBuffer skip(ByteBuffer in, int bytes) {
+    return in.position(in.position() + bytes);
+  }
+
+  private final class HomeListener implements HomeLink.Listener {
+    @Override
+    public void notice(Notice kind, Frame fields) {
+      listings.notice(kind, fields);
+    }
+
+    @Override
+    public void beforeRequest() {
+      writes.sendBuffered();
+    }
+
+    @Override
+    public void sessionLost(
+        Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
+      lifecycle.recover(unanswered, hasRebooted, lastContactMillis);
+    }
+  }
+}

@@ -1,0 +1,164 @@
+package dev.mosey.node.files.mount;
+
+import dev.mosey.node.files.linux.Errno;
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.CachePolicy;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Sends writes to the home. A write is acknowledged to the task at once, and joined with the
+ * adjacent ones of the same handle. If the home rejects it, the attempt fails.
+ */
+final class Writes {
+  private static final int WINDOW_BYTES = 8 << 20;
+  private static final int FRAME_OVERHEAD_BYTES = 64;
+  private static final long APPEND = -1;
+
+  /** Writes that travel in one request. */
+  private static final class Batch {
+    final Handle handle;
+    final HomeLink.Call call;
+    long nextOffset;
+    int bytes;
+    boolean hasMappedPages;
+
+    Batch(Handle handle, HomeLink.Call call) {
+      this.handle = handle;
+      this.call = call;
+    }
+  }
+
+  private final FuseDevice device;
+  private final InodeTable inodes;
+  private final HomeLink home;
+  private final ChunkCache chunks;
+  private final Deque<Runnable> waitingForWindow = new ArrayDeque<>();
+  private Batch buffered;
+  private long bytesInFlight;
+
+  Writes(FuseDevice device, InodeTable inodes, HomeLink home, ChunkCache chunks) {
+    this.device = device;
+    this.inodes = inodes;
+    this.home = home;
+    this.chunks = chunks;
+  }
+
+  /** Takes the arguments of a WRITE request, from {@code offset} on. */
+  void write(FuseRequest request, Handle handle, ByteBuffer in) {
+    long offset = in.getLong();
+    int length = in.getInt();
+    boolean isWriteback = (in.getInt() & 1) != 0;
+    in.getLong();
+    boolean appends = (in.getInt() & Flags.O_APPEND) != 0 && !isWriteback;
+    in.getInt();
+    request.attempt = handle.attempt;
+    if (handle.error != 0 || (handle.attempt.isLost() && isWriteback)) {
+      int errno = handle.error != 0 ? handle.error : Errno.EIO;
+      reject(handle, errno, isWriteback);
+      throw new Errno(errno);
+    }
+    if (handle.attempt.isLost()) {
+      return;
+    }
+    Batch batch = batchFor(handle, appends ? APPEND : offset, length);
+    batch.call.frame.putRest(in, in.position(), length);
+    batch.nextOffset = appends ? APPEND : offset + length;
+    batch.bytes += length;
+    batch.hasMappedPages |= isWriteback;
+    bytesInFlight += length;
+    handle.attempt.transferredBytes += length;
+    handle.inode.isCacheCurrent = false;
+    chunks.drop(handle.inode);
+    if (batch.bytes >= CachePolicy.CHUNK_BYTES) {
+      sendBuffered();
+    }
+    waitingForWindow.add(
+        () -> {
+          device.begin().putInt(length).putInt(0);
+          device.send(request);
+        });
+    acknowledge();
+  }
+
+  private Batch batchFor(Handle handle, long offset, int length) {
+    if (buffered != null
+        && (buffered.handle != handle
+            || buffered.nextOffset != offset
+            || buffered.bytes + length > FuseDevice.TRANSFER_BYTES_MAX)) {
+      sendBuffered();
+    }
+    if (buffered == null) {
+      buffered =
+          new Batch(handle, home.begin(Op.WRITE, handle.attempt, length + FRAME_OVERHEAD_BYTES));
+      buffered.call.frame.put(handle.number).put(offset);
+      buffered.call.isRepeatable = offset != APPEND;
+      handle.inode.lastWrite = buffered.call;
+    }
+    return buffered;
+  }
+
+  private void acknowledge() {
+    while (bytesInFlight <= WINDOW_BYTES && !waitingForWindow.isEmpty()) {
+      waitingForWindow.poll().run();
+    }
+  }
+
+  boolean hasBuffered() {
+    return buffered != null;
+  }
+
+  void sendBuffered() {
+    Batch batch = buffered;
+    if (batch != null) {
+      buffered = null;
+      home.send(batch.call, (errno, reply) -> written(batch, errno, reply));
+    }
+  }
+
+  private void written(Batch batch, int errno, Frame reply) {
+    Inode inode = batch.handle.inode;
+    bytesInFlight -= batch.bytes;
+    if (inode.lastWrite == batch.call) {
+      inode.lastWrite = null;
+    }
+    if (errno == 0) {
+      inodes.update(inode, Attributes.read(reply)); // A difference means another writer.
+      inodes.store(inode, Attributes.read(reply));
+    } else {
+      reject(batch.handle, errno, batch.hasMappedPages);
+    }
+    acknowledge();
+  }
+
+  /** The kernel writes mapped pages through any writable handle, so they may be another task's. */
+  private void reject(Handle handle, int errno, boolean hasMappedPages) {
+    Inode inode = handle.inode;
+    boolean isFirst = handle.error == 0;
+    handle.error = errno;
+    handle.attempt.failWrite(inode.path(), errno);
+    for (Handle other : inode.openHandles()) {
+      if (hasMappedPages && other.writes()) {
+        other.attempt.failWrite(inode.path(), errno);
+      }
+    }
+    if (isFirst) {
+      inode.fetchedMillis = 0;
+      inodes.changed(inode);
+    }
+  }
+
+  /** Continues when the home has answered every write to the file so far. */
+  void afterWrites(Inode inode, Runnable next) {
+    if (inode.lastWrite == null) {
+      next.run();
+    } else {
+      inode.lastWrite.then(next);
+      sendBuffered();
+    }
+  }
+}

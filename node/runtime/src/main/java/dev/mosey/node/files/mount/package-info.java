@@ -1,0 +1,8 @@
+/**
+ * The mount: a process on a host that runs as one user and shows one home's exported directories to
+ * that user's tasks through FUSE. It outlives a restart of the daemon.
+ *
+ * <p>All state belongs to one thread, which never blocks: a request that needs the home is answered
+ * from a callback. Only {@code Notifier} has a second thread.
+ */
+package dev.mosey.node.files.mount;

@@ -1,4 +1,4 @@
-# Builds mosd-keeper with mosd-session, and mosd-live with its guard: `make OUT=DIR` (default: target). Static where the C library can be, else dynamic.
+# Builds mosd-keeper with mosd-session, mosd-view, and mosd-live with its guard: `make OUT=DIR` (default: target). Static where the C library can be, else dynamic.
 CC ?= cc
 CFLAGS ?= -O2
 OUT ?= target
@@ -7,7 +7,7 @@ STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o 
 SOURCES = $(wildcard src/*.c)
 LIVE = $(filter-out live/guard.c,$(wildcard live/*.c))
 # What moves running programs knows the registers of this processor only.
-PROGRAMS = mosd-keeper mosd-session $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
+PROGRAMS = mosd-keeper mosd-session mosd-view $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
 
 all: $(addprefix $(OUT)/,$(PROGRAMS))
 
@@ -21,7 +21,11 @@ $(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) -ldl
 
-$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) Makefile
+$(OUT)/mosd-view: $(wildcard view/*) Makefile
+	@mkdir -p $(OUT)
+	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(wildcard view/*.c)
+
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 

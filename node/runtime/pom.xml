@@ -90,6 +90,7 @@
         <configuration>
           <systemPropertyVariables>
             <mosey.keeper.path>${project.build.directory}/sanitized/mosd-keeper</mosey.keeper.path>
+            <mosey.view.path>${project.build.directory}/sanitized/mosd-view</mosey.view.path>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -10,7 +10,7 @@ enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
 static const char NOT_STOPPED[] = "a part of it does not stop (it waits for a disk?)";
 
-static const char *stop_once(struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
+static const char *stop_once(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
   *is_transient = true;
   const char *why = waits_sample();
   if (why) return why;
@@ -22,19 +22,20 @@ static const char *stop_once(struct stopped *stopped, struct snapshot *snapshot,
     *is_transient = false;
     return NOT_STOPPED;
   }
+  if (!why && wish->export) why = mount_command(wish->export, carries_locks ? "migrate" : "checkpoint");
   snapshot_take(snapshot);
   const char *lasting = lasting_obstacle(snapshot);
   *is_transient = !lasting;
   return lasting ? lasting : why ? why : transient_obstacle(snapshot);
 }
 
-const char *prepare_checkpoint(struct stopped *stopped, struct snapshot *snapshot) {
+const char *prepare_checkpoint(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot) {
   bool is_transient;
-  const char *why = stop_once(stopped, snapshot, &is_transient);
+  const char *why = stop_once(wish, carries_locks, stopped, snapshot, &is_transient);
   for (int attempt = 1; why && is_transient && attempt < ATTEMPTS; attempt++) {
     resume_all(stopped);
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
-    why = stop_once(stopped, snapshot, &is_transient);
+    why = stop_once(wish, carries_locks, stopped, snapshot, &is_transient);
   }
   if (!why) timerfds_prepare(snapshot);
   if (!why) why = deleted_files_replace(snapshot);

@@ -302,6 +302,8 @@ const char *image_write(const struct wish *wish, pid_t root, struct image *image
   if (!why && wish->travels) why = save_tree(wish, TRAVELS, made, "job", !request.ends);
   if (!why && !(copy_file(GUARD, in(made, "guard")) && write_notes(wish, made, image, snapshot, request) && copy_input(input, in(made, "input"))))
     why = because("the checkpoint cannot be written", errno);
+  if (!why && request.carries_locks) why = locks_park(wish->export, made, snapshot);
+  if (!why && wish->export) why = mount_mark(wish->export, made);
   if (!why) delete_all(in(wish->images, "commit"), wish);
   if (!why && rename(made, in(wish->images, "commit")) < 0) why = because("the checkpoint cannot be put in place", errno);
   if (why) delete_all(made, wish);
@@ -380,7 +382,8 @@ static const char *restore_files(const struct wish *wish, struct image *image) {
 }
 
 const char *image_restore(const struct wish *wish, struct image *image, const int streams[3], pid_t *root) {
-  const char *why = restore_files(wish, image);
+  const char *why = locks_check_host(wish);
+  if (!why) why = restore_files(wish, image);
   if (why) return why;
   const char *words[WORDS_MAX] = {wish->criu, "restore", "-D", wish->source, "-o", "restore.log", "-v2", "-d", "-S", "--file-locks"};
   size_t count = 10;

@@ -6,6 +6,7 @@
  *         "save PATH": only what has changed since that older image
  *   keep  stop all, write an image, let go on     answered by: kept, which is read before it goes on
  *   carry the next image has the system's libraries and programs in it, for a node that has others
+ *   locks the next save may take the job's locks on its home's files along
  *
  * Where its input is a pipe, "input" is said once all stands still; the daemon answers "all" when it has nothing on its
  * way to it any more. Each may be answered by "unable WHY": then the program runs on as if nothing had been.
@@ -231,6 +232,8 @@ static const char *bring_back(struct image *image) {
   /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
   if (!why) why = set_last_pid(image->last_pid);
   if (!why && !stop_all(&image->stopped)) why = "the restored job does not stop";
+  if (!why) why = locks_adopt(wish, &image->is_stale);
+  if (!why && !stop_all(&image->stopped)) why = "the restored job does not stop";
   if (why) return why;
   image_delete(wish);
   resume_all(&image->stopped);
@@ -297,7 +300,7 @@ static void image_of(struct image_request request) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
-  const char *why = prepare_checkpoint(&image.stopped, &snapshot);
+  const char *why = prepare_checkpoint(wish, request.carries_locks, &image.stopped, &snapshot);
   if (!why && !request.ends && !is_output_taken()) why = "its home takes no output now";
   if (!why && !has_all_input()) why = "its input is still on its way";
   if (!why) why = image_write(wish, root, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
@@ -310,6 +313,7 @@ static void image_of(struct image_request request) {
   }
   if (why) {
     answer("unable %s", why);
+    if (request.carries_locks) mount_command(wish->export, "stay");
   } else {
     /* The daemon counts all output before this answer as part of the image, so none may overtake it. */
     answer("kept");
@@ -319,14 +323,15 @@ static void image_of(struct image_request request) {
 }
 
 static void obey(void) {
-  static bool carries_libraries;
+  static bool carries_libraries, carries_locks;
   char order[ORDER_BYTES];
   while (next_order(order, 0)) {
     bool saves = strncmp(order, "save", 4) == 0;
     if (strcmp(order, "carry") == 0) carries_libraries = true;
+    if (strcmp(order, "locks") == 0) carries_locks = wish->export;
     if (!saves && strcmp(order, "keep") != 0) continue;
-    image_of((struct image_request){saves, carries_libraries, saves && order[4] == ' ' ? order + 5 : NULL});
-    carries_libraries = false;
+    image_of((struct image_request){saves, carries_libraries, saves && carries_locks, saves && order[4] == ' ' ? order + 5 : NULL});
+    carries_libraries = carries_locks = false;
   }
 }
 

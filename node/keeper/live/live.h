@@ -33,6 +33,7 @@ struct wish {
   const char *travels;  /* NULL: nothing but the program travels */
   char *directory;      /* where it is to begin */
   bool shares_directory; /* every machine that runs the job sees the same directory there */
+  const char *export;   /* a directory on the mount of the home's files; NULL: there is no mount */
   char *input_file;     /* the file that is its standard input; NULL: it is none */
   bool root;            /* the machine's own: no user namespace is needed */
   char **words;
@@ -99,7 +100,20 @@ struct snapshot;
 
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
 
-const char *prepare_checkpoint(struct stopped *stopped, struct snapshot *snapshot);
+const char *prepare_checkpoint(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot);
+
+/* mount.c: both run while the job is stopped */
+
+/* Executes a command of the mount's AttemptLifecycle. */
+const char *mount_command(const char *export, const char *line);
+/* Starts the home's undo records for an image, and writes their name to its file "mark". */
+const char *mount_mark(const char *export, const char *image);
+
+/* locks.c: parking and adopting run while the job is stopped */
+
+const char *locks_park(const char *export, const char *image, const struct snapshot *snapshot);
+const char *locks_check_host(const struct wish *wish);
+const char *locks_adopt(const struct wish *wish, bool *is_stale);
 
 /* obstacles.c, sockets.c */
 
@@ -202,6 +216,7 @@ struct image {
 struct image_request {
   bool ends;              /* the job is killed afterwards */
   bool carries_libraries; /* the image must also work with other builds of the system's libraries */
+  bool carries_locks;     /* the next host mounts the home's files too */
   const char *older;      /* the path of an image that this one may build on, or NULL */
 };
 

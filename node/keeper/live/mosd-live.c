@@ -4,12 +4,13 @@
  *   warden -- mosd-live -- first process -- guard -- PROGRAM -- what it starts
  *                          \___ namespaces of its own ___________________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t TRAVELS] [-s] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t TRAVELS] [-m EXPORT] [-s] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] -p              whether that can be done here: moves a small program, and says it
  *
  * If the directory IMAGES has an image, the program goes on from there, else it begins. TRAVELS is a directory that
  * travels with it, and is /dev/shm/job for it on every node. It ends as the program has ended, and passes on every
- * signal. -s says that the working directory is known to be shared. Descriptor 3 has orders (inside.c), 4 takes answers, a line each:
+ * signal. -s says that the working directory is known to be shared, and -m names a directory on the mount of the
+ * home's files. Descriptor 3 has orders (inside.c), 4 takes answers, a line each:
  *
  *   up           it runs
  *   refused N    it can't be started, for this errno
@@ -121,10 +122,11 @@ int main(int count, char **arguments) {
   struct wish wish = {.criu = "criu", .guard = "mosd-guard", .root = geteuid() == 0};
   bool probes = false;
   syscall(SYS_close_range, ANSWERS + 1, ~0u, 0); /* what somebody has left open would be in no image */
-  for (int option; (option = getopt(count, arguments, "+c:g:t:ps")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+c:g:t:m:ps")) > 0;) {
     if (option == 'c') wish.criu = optarg;
     if (option == 'g') wish.guard = optarg;
     if (option == 't') wish.travels = optarg;
+    if (option == 'm') wish.export = optarg;
     if (option == 's') wish.shares_directory = true;
     if (option == 'p') probes = true;
     if (option == '?') return 2;

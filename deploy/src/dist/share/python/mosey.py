@@ -342,13 +342,21 @@ class _Call(NamedTuple):
     named: dict[str, Any]
 
 
+def _exports_directory(directory: str = ".") -> bool:
+    """Whether other nodes will mount this directory if they do not share it."""
+    if os.environ.get("MOSEY_NODE") or os.environ.get("MOSEY_FILES") in ("local", "shared"):
+        return False
+    home = os.path.realpath(os.path.expanduser("~"))
+    return home not in ("/", "/tmp") and (os.path.realpath(directory) + "/").startswith(home + "/")
+
+
 class Executor(concurrent.futures.Executor):
     """Runs calls on the cluster; a drop-in for concurrent.futures.ProcessPoolExecutor.
 
     max_workers: how many interpreters run at a time; as many as the cluster has room for
     cores, memory: what each of them needs; memory in MB, or like "2G"
-    files: files and folders to send along; a function runs in a folder of its own that has them
-    cwd: run in this directory instead, on the nodes that share it
+    files: files and folders to send along; a function then runs in a folder of its own that has them
+    cwd: where functions run; without files, the current directory if that is in your home directory
     python: the interpreter there; the one that runs here
     node: whom to ask, like http://127.0.0.1:7626; found as the tools find it
     submit: any other field of a submit, as share/schema/submit.json has it
@@ -373,11 +381,14 @@ class Executor(concurrent.futures.Executor):
             needs["memory_mb"] = _megabytes(memory)
         environment = {name: value for name, value in os.environ.items() if _is_text(name + value)}
         self._fields = {"env": environment, "resources": needs, **submit}
+        files = list(files)
+        if cwd is None and not files and node is None and _exports_directory():
+            cwd = "."
         self._cwd = cwd and os.path.abspath(cwd)
         if cwd:
             self._fields["uses_directory"] = self._cwd
             if not os.path.isabs(cwd) and self._cwd not in ("/", "/tmp", "/var/tmp"):
-                self._fields["files"] = "shared"
+                self._fields["files"] = "export" if _exports_directory(self._cwd) else "shared"
         self._archive = _Archive(python, files)
         self._stop = threading.Event()
         self._node = _Node(node, self._stop)

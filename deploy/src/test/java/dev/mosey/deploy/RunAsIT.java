@@ -48,7 +48,15 @@ class RunAsIT {
     // Two on one machine: people are known by the first.
     mosey.environment().put("MOSD_USERS_LOGIN", mosey.folder().resolve("other").toString());
     String first = "127.0.0.1:" + mosey.environment().get("MOSD_PORT");
-    mosey.run("mosixd", "start", "--name", "beta", "--seed", first).ok();
+    // Every user may open /dev/fuse there, as udev arranges it.
+    String withFuse =
+        "mkdir dev; mount -t tmpfs tmpfs dev; cp -a /dev/fuse dev; chmod 666 dev/fuse;"
+            + " mount --bind dev/fuse /dev/fuse; exec \"$@\"";
+    mosey
+        .run(
+            "unshare", "--mount", "sh", "-c", withFuse, "sh", "mosixd", "start", "--name", "beta",
+            "--seed", first)
+        .ok();
   }
 
   @AfterAll
@@ -235,5 +243,18 @@ class RunAsIT {
     awaitFile(home(ANN).resolve("told"));
     mosey.await("its word", () -> printed(ANN, "cat told"), said -> said.contains("MOSEY_STATE"));
     assertThat(printed(ANN, "cat told")).startsWith(ANN + "\n").doesNotContain("MOSD_", "KEY_DIR");
+  }
+
+  @Test
+  void aMountServesEachUserWithThatUsersRightsAlone() {
+    Path common = mosey.folder().resolve("exported");
+    mosey.run("install", "-d", "-m", "775", "-g", GROUP, common.toString()).ok();
+    String run = "mosrun -r beta --files " + common + " --cwd " + common + " sh -c ";
+    printed(ANN, run + "'stat -f -c %T . >type; umask 077; echo private >anns'");
+    Said bob = as(BOB, run + "'cat type anns; touch bobs'");
+
+    assertThat(mosey.run("stat", "-c", "%U", common + "/anns").line()).isEqualTo(ANN);
+    assertThat(bob.out()).startsWith("fuse").doesNotContain("private");
+    assertThat(bob.err()).contains("anns: Permission denied", "'bobs': Permission denied");
   }
 }

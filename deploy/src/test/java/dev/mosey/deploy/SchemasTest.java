@@ -102,6 +102,7 @@ class SchemasTest {
     // The golden file is never regenerated, so it lacks the fields that were added later.
     whole.put("files", "shared").put("cwd_id", "boot:1:2");
     whole.put("cwd_marker", "").put("uses_directory", "/data");
+    whole.putArray("exports").add("/data");
     JsonNode schema =
         schemas.json("submit.json").at(part.replaceAll("/", "/properties/") + "/properties");
     assertThat(fields(schema)).isEqualTo(fields(whole.at(part)));

@@ -158,6 +158,12 @@ final class TestMachines implements AutoCloseable {
     awaitReady(machine);
   }
 
+  /** Replaces a machine's daemon while its jobs run, and waits until the cluster is complete. */
+  void restart(String machine) {
+    on(machine, "mosixd restart").ok();
+    awaitReady(machine);
+  }
+
   private String[] words(String machine, Path directory, String... command) {
     return machines.command(machine, directory, command).toArray(String[]::new);
   }

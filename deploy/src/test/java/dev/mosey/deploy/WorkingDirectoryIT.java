@@ -11,12 +11,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** A job runs only where its submitter's directory is, not in another one with the same path. */
+/** A job whose directory is not exported never runs in another directory with the same path. */
 @ResourceLock(TestMachines.SHARED)
 class WorkingDirectoryIT {
   private static final String CONFINED =
-      "only alpha has this job's files: /home/user/project is not shared with beta, gamma; to use"
-          + " other nodes, submit from a shared directory, send the files with mosq submit --in";
+      "only alpha has this job's files: /var/tmp/project is not shared with beta, gamma; to use"
+          + " other nodes, export the directory with ";
 
   private static TestMachines mosey;
 
@@ -25,19 +25,23 @@ class WorkingDirectoryIT {
     mosey = TestMachines.shared();
     for (String machine : TestMachines.NODES) {
       mosey
-          .on(machine, "mkdir project; hostname | tee project/params /tmp/params /var/tmp/params")
+          .on(
+              machine,
+              "cd /var/tmp; mkdir project; hostname | tee project/params /tmp/params"
+                  + " /var/tmp/params")
           .ok();
     }
   }
 
   private static Said inProject(String script) {
-    return mosey.on("alpha", "cd project && " + script);
+    return mosey.on("alpha", "cd /var/tmp/project && " + script);
   }
 
   @Test
   void theMachinesShareNothingButOneDirectory() {
     String facts =
-        "cat project/params /tmp/params; ls /dev/shm/only-* /usr/lib/*/libextra.so.1; id -u";
+        "cat /var/tmp/project/params /tmp/params; ls /dev/shm/only-* /usr/lib/*/libextra.so.1; id"
+            + " -u";
     mosey.on("beta", "touch /dev/shm/only-beta").ok();
 
     assertThat(mosey.on("beta", facts).out())
@@ -56,7 +60,7 @@ class WorkingDirectoryIT {
     assertThat(submitted.err().lines()).singleElement().asString().contains(CONFINED);
     assertThat(inProject("cat result-*").out()).isEqualTo("pc-alpha\n".repeat(12));
     assertThat(inProject("ls -A | grep -v '^result-'").out()).isEqualTo("params\n");
-    assertThat(mosey.on("beta", "ls -A project").out()).isEqualTo("params\n");
+    assertThat(mosey.on("beta", "ls -A /var/tmp/project").out()).isEqualTo("params\n");
   }
 
   @Test
@@ -68,7 +72,7 @@ class WorkingDirectoryIT {
     assertThat(submitted.err()).contains(CONFINED, "MOSEY_FILES=local").doesNotContain("--files");
     assertThat(mosey.run("mosq", "why", id).ok().out()).contains(CONFINED);
     assertThat(mosey.run("mosq", "why", id, "beta").ok().out())
-        .contains("its /home/user/project is not the same directory as on alpha");
+        .contains("its /var/tmp/project is not the same directory as on alpha");
     mosey.run("mosq", "cancel", id).ok();
   }
 
@@ -110,7 +114,7 @@ class WorkingDirectoryIT {
     assertThat(run.err().lines())
         .singleElement()
         .asString()
-        .contains("warning: /home/user/project is not shared with beta");
+        .contains("warning: /var/tmp/project is not shared with beta");
     assertThat(inProject("mosrun -r alpha cat params").ok().err()).isEmpty();
     assertThat(inProject("mosq submit --dry-run --files shared --on beta -- true").out())
         .doesNotContain("would run");
@@ -124,8 +128,12 @@ class WorkingDirectoryIT {
     assertThat(inProject(dryRun + "alpha,beta -- true").ok().err())
         .contains("not shared with beta")
         .doesNotContain("migrates");
-    assertThat(mosey.on("alpha", "mkdir mine; cd mine; " + dryRun + "beta -- true").ok().err())
-        .contains("cannot run on beta until /home/user/mine exists there")
+    assertThat(
+            mosey
+                .on("alpha", "cd /var/tmp; mkdir mine; cd mine; " + dryRun + "beta -- true")
+                .ok()
+                .err())
+        .contains("cannot run on beta until /var/tmp/mine exists there")
         .doesNotContain("files that it finds");
   }
 
@@ -154,10 +162,16 @@ class WorkingDirectoryIT {
   }
 
   @Test
-  void anExplicitDirectoryInTheHomeDirectoryIsCheckedToo() {
-    Said submitted = mosey.on("alpha", "cd / && mosq submit --wait --cwd ~/project -- true").ok();
+  void filesSharedTurnsTheExportOfTheHomeDirectoryOff() {
+    Said submitted =
+        mosey
+            .on(
+                "alpha",
+                "mkdir unshared; cd / && mosq submit --files shared --wait --cwd ~/unshared --"
+                    + " true")
+            .ok();
 
-    assertThat(submitted.err()).contains(CONFINED);
+    assertThat(submitted.err()).contains("only alpha has this job's files: /home/user/unshared");
   }
 
   @Test

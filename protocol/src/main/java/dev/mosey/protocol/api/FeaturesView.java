@@ -39,6 +39,7 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
    * @param memory who sees to it that commands use no more than they asked for: {@code kernel} (by
    *     control groups), or {@code watched} (by the daemon, now and then)
    * @param memoryWhy why it is not the kernel
+   * @param files that it mounts the files of other nodes, or why it cannot and how to fix that
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record OfNode(
@@ -59,7 +60,75 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
       String live,
       String liveCure,
       String memory,
-      String memoryWhy) {}
+      String memoryWhy,
+      String files) {
+
+    /** Creates a node that says nothing about mounting files. */
+    public OfNode(
+        String node,
+        String version,
+        List<String> roles,
+        List<String> kinds,
+        String supervision,
+        String platform,
+        String cgroup,
+        Boolean container,
+        Boolean root,
+        String store,
+        Map<String, String> engines,
+        Map<String, Long> limits,
+        List<String> labels,
+        Map<String, Double> resources,
+        String live,
+        String liveCure,
+        String memory,
+        String memoryWhy) {
+      this(
+          node,
+          version,
+          roles,
+          kinds,
+          supervision,
+          platform,
+          cgroup,
+          container,
+          root,
+          store,
+          engines,
+          limits,
+          labels,
+          resources,
+          live,
+          liveCure,
+          memory,
+          memoryWhy,
+          null);
+    }
+
+    /** Returns a copy with another value of {@code files}. */
+    public OfNode withFiles(String text) {
+      return new OfNode(
+          node,
+          version,
+          roles,
+          kinds,
+          supervision,
+          platform,
+          cgroup,
+          container,
+          root,
+          store,
+          engines,
+          limits,
+          labels,
+          resources,
+          live,
+          liveCure,
+          memory,
+          memoryWhy,
+          text);
+    }
+  }
 
   /**
    * What every node can that lets processes in.

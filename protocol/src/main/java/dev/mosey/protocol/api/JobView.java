@@ -63,6 +63,7 @@ import java.util.Map;
  * @param timeLimitSeconds after which it is ended; absent: never
  * @param partition that sbatch was told, as it was typed
  * @param attempts where it has run before it went back to the queue, the newest of them
+ * @param exports the directories of its home that it sees on hosts that do not share them
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobView(
@@ -110,12 +111,109 @@ public record JobView(
     Double expectedMemoryMb,
     Double timeLimitSeconds,
     String partition,
-    List<Attempt> attempts) {
+    List<Attempt> attempts,
+    List<String> exports) {
   /** {@code cantMove} of a program that a client has the streams of, or had. */
   public static final String ATTACHED = "attached";
 
   /** How {@code reason} begins where a job was cancelled because one before it did not do well. */
   public static final String IN_VAIN = "it waited for ";
+
+  /** Creates the view of a job without exports. */
+  public JobView(
+      String id,
+      String job,
+      Integer task,
+      String name,
+      String kind,
+      List<String> command,
+      String state,
+      String reason,
+      String user,
+      Integer priority,
+      Map<String, Double> resources,
+      String home,
+      String host,
+      Integer incarnation,
+      Double leaseSeconds,
+      Instant submitted,
+      Instant started,
+      Instant ended,
+      Exit exit,
+      Integer restarts,
+      Double cpuSeconds,
+      Long rssBytes,
+      String move,
+      List<MoveView> moves,
+      String array,
+      Map<String, Long> tasks,
+      String progress,
+      String cwd,
+      String className,
+      String note,
+      String frozen,
+      Checkpoint checkpoint,
+      List<String> where,
+      String cantMove,
+      Blob files,
+      String notice,
+      Double recoverySeconds,
+      List<String> after,
+      Instant starts,
+      List<String> out,
+      Double quietSeconds,
+      Double expectedMemoryMb,
+      Double timeLimitSeconds,
+      String partition,
+      List<Attempt> attempts) {
+    this(
+        id,
+        job,
+        task,
+        name,
+        kind,
+        command,
+        state,
+        reason,
+        user,
+        priority,
+        resources,
+        home,
+        host,
+        incarnation,
+        leaseSeconds,
+        submitted,
+        started,
+        ended,
+        exit,
+        restarts,
+        cpuSeconds,
+        rssBytes,
+        move,
+        moves,
+        array,
+        tasks,
+        progress,
+        cwd,
+        className,
+        note,
+        frozen,
+        checkpoint,
+        where,
+        cantMove,
+        files,
+        notice,
+        recoverySeconds,
+        after,
+        starts,
+        out,
+        quietSeconds,
+        expectedMemoryMb,
+        timeLimitSeconds,
+        partition,
+        attempts,
+        null);
+  }
 
   /**
    * A checkpoint.
@@ -216,6 +314,7 @@ public record JobView(
         null,
         null,
         null,
+        null,
         null);
   }
 
@@ -266,7 +365,8 @@ public record JobView(
         expectedMemoryMb,
         timeLimitSeconds,
         partition,
-        attempts);
+        attempts,
+        exports);
   }
 
   /** The states of a process, as the {@code state} field has them in lower case. */

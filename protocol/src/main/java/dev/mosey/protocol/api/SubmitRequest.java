@@ -60,15 +60,16 @@ import java.util.Map;
  * @param retryMemory so many times as much memory it asks for each time it is run again
  * @param collect somebody comes for its results where its directory is not at its home: that is no
  *     failure
- * @param files {@code shared}: run only on nodes that see the submitter's {@code cwd}; {@code
- *     local}: any directory with that path will do; absent: decided by the path and the node's
- *     setting
+ * @param files "export": hosts that do not share {@code cwd} mount it; {@code shared}: run only on
+ *     nodes that see the submitter's {@code cwd}; {@code local}: any directory with that path will
+ *     do; absent: decided by the path and the node's setting
  * @param cwdId the {@link dev.mosey.protocol.job.DirectoryId} of {@code cwd} as the submitter sees
  *     it
  * @param cwdMarker a {@link dev.mosey.protocol.job.DirectoryMarker} that the submitter has created
  *     in {@code cwd} after the answer {@code marker_needed}; empty if none could be created
  * @param usesDirectory for a job with {@code in} or {@code out}: a directory that it changes into,
  *     which is then checked like the {@code cwd} of other jobs
+ * @param exports absolute paths that the job sees on every host, in addition to the home directory
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record SubmitRequest(
@@ -118,7 +119,8 @@ public record SubmitRequest(
     String files,
     String cwdId,
     String cwdMarker,
-    String usesDirectory) {
+    String usesDirectory,
+    List<String> exports) {
 
   /** Creates a request that leaves the directory check to the node's defaults. */
   public SubmitRequest(
@@ -209,6 +211,7 @@ public record SubmitRequest(
         slurm,
         retryMemory,
         collect,
+        null,
         null,
         null,
         null,

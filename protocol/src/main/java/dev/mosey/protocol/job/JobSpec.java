@@ -414,6 +414,11 @@ public record JobSpec(
     return kind == Kind.COMMAND && move == MoveMode.LIVE;
   }
 
+  /** Returns the directories that the job's home serves to its hosts, or null. */
+  public Exports exports() {
+    return origin == null ? null : origin.exports();
+  }
+
   /** Returns the nodes that the submitter or the directory check has ruled out. */
   public List<NodeName> excludedNodes() {
     return origin == null

@@ -1,5 +1,6 @@
 package dev.mosey.protocol.wire;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
@@ -17,6 +18,7 @@ import dev.mosey.protocol.job.JobSpec;
  *     on, and then only what has changed since. Null: the image comes as a whole
  * @param byBalancer whether nobody but the balancer wants it to move: then it takes no room that is
  *     kept for a job. Older nodes do not say, and it may
+ * @param forFiles whether it returns to its home because it mostly waits for files there
  */
 public record Offer(
     ProcessId id,
@@ -25,8 +27,21 @@ public record Offer(
     JobSpec spec,
     long imageBytes,
     Blob base,
-    boolean byBalancer)
+    boolean byBalancer,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles)
     implements WireMessage {
+  /** Creates an offer for another reason than the task's files. */
+  public Offer(
+      ProcessId id,
+      int incarnation,
+      int move,
+      JobSpec spec,
+      long imageBytes,
+      Blob base,
+      boolean byBalancer) {
+    this(id, incarnation, move, spec, imageBytes, base, byBalancer, false);
+  }
+
   /** Somebody wants it to move, and the image comes as a whole. */
   public Offer(ProcessId id, int incarnation, int move, JobSpec spec, long imageBytes) {
     this(id, incarnation, move, spec, imageBytes, null, false);

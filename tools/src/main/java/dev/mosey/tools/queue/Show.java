@@ -50,6 +50,7 @@ final class Show {
     line(run, "name", json.text("name"));
     line(run, json.has("class_name") ? "program" : "command", job.command());
     line(run, "directory", json.text("cwd"));
+    line(run, "exports", json.has("exports") ? String.join(" ", json.texts("exports")) : null);
     String exit = job.exit();
     line(run, "state", job.state() + (exit == null ? "" : ", " + exit));
     String reason = json.text("reason");

@@ -278,11 +278,11 @@ public final class Submit {
 
   private void describeDirectory(JsonValue.Members body) {
     Path directory = files.directory(in.text(CWD));
-    String mode = in.text(WorkingDirectory.FILES);
+    List<String> named = in.all(WorkingDirectory.FILES);
     if (in.has(IN) || in.has(OUT)) {
-      body.put("cwd", directory.toString()).put("files", mode);
+      WorkingDirectory.describeFiles(body.put("cwd", directory.toString()), run.caller(), named);
     } else {
-      WorkingDirectory.describe(body, run.caller(), directory, in.has(CWD), mode);
+      WorkingDirectory.describe(body, run.caller(), directory, in.has(CWD), named);
     }
   }
 

@@ -2,13 +2,15 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Caller;
 import dev.mosey.tools.client.Answer;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** Describes the caller's working directory in a submit, so that the nodes can recognize it. */
@@ -17,10 +19,13 @@ public final class WorkingDirectory {
   public static final Option FILES =
       Option.value(
               "--files",
-              "WHICH",
-              "Run only on nodes that share your working directory (shared), or in whatever"
-                  + " directory a node has under that path (local). $MOSEY_FILES sets the default.")
-          .of(Values.words("shared", "local"));
+              "DIR",
+              "Export this directory to the job's nodes, in addition to your home directory. Or"
+                  + " 'shared' to run only on nodes that share your working directory, or 'local'"
+                  + " to use each node's own files. $MOSEY_FILES sets the default.")
+          .many();
+
+  private static final List<String> MODES = List.of("export", "shared", "local");
 
   private static final String FILES_VARIABLE = "MOSEY_FILES";
   private static final String ID = "cwd_id";
@@ -34,14 +39,42 @@ public final class WorkingDirectory {
    *
    * @param isExplicit whether the caller named the directory. Outside their home directory, that
    *     means a directory of each node.
-   * @param files the value of {@link #FILES}, or null
+   * @param files the values of {@link #FILES}
    */
   public static void describe(
-      JsonValue.Members body, Caller caller, Path directory, boolean isExplicit, String files) {
-    String mode = files == null ? caller.variable(FILES_VARIABLE) : files;
+      JsonValue.Members body,
+      Caller caller,
+      Path directory,
+      boolean isExplicit,
+      List<String> files) {
+    String variable = caller.variable(FILES_VARIABLE);
+    boolean usesVariable = files.isEmpty() && variable != null && !variable.isEmpty();
+    String mode = describeFiles(body, caller, usesVariable ? List.of(variable.split(":")) : files);
     boolean isOwn = !isExplicit || "shared".equals(mode) || isInHome(caller, directory);
-    body.put("cwd", directory.toString()).put("files", mode);
-    body.put(ID, isOwn ? DirectoryId.of(directory) : null);
+    body.put("cwd", directory.toString()).put(ID, isOwn ? DirectoryId.of(directory) : null);
+  }
+
+  /** Adds the fields for the values of {@link #FILES}, and returns the mode among them or null. */
+  static String describeFiles(JsonValue.Members body, Caller caller, List<String> files) {
+    List<String> modes = files.stream().filter(MODES::contains).distinct().toList();
+    if (modes.size() > 1) {
+      throw Failure.refused("--files cannot be both " + String.join(" and ", modes), null);
+    }
+    List<String> paths = new ArrayList<>();
+    for (String path : files) {
+      if (MODES.contains(path)) {
+        continue;
+      }
+      if (path.isEmpty() || !java.nio.file.Files.exists(caller.folder(path))) {
+        throw Failure.refused(
+            "--files: there is no directory '" + path + "'",
+            "name a directory, 'shared' or 'local'");
+      }
+      paths.add(caller.folder(path).toString());
+    }
+    String mode = modes.isEmpty() ? null : modes.getFirst();
+    body.put("files", mode).put("exports", paths.isEmpty() ? null : paths);
+    return mode;
   }
 
   /**

@@ -73,7 +73,7 @@ final class Wish {
           run.caller(),
           directory(),
           namedDirectory() != null,
-          in.text(WorkingDirectory.FILES));
+          in.all(WorkingDirectory.FILES));
     } else {
       body.put("cwd", "/");
     }

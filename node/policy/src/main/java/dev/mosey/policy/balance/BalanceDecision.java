@@ -44,9 +44,12 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
     /** The reason of those that leave because memory is short. */
     public static final String MEMORY = "memory";
 
+    /** The reason of a task that returns to its home because it mostly waits for files. */
+    public static final String FILES = "files";
+
     /** Whether the balancer gives this reason: nobody has asked for the move. */
     public static boolean isBalancers(String reason) {
-      return BALANCE.equals(reason) || MEMORY.equals(reason);
+      return BALANCE.equals(reason) || MEMORY.equals(reason) || FILES.equals(reason);
     }
   }
 

@@ -36,6 +36,9 @@ final class BalanceRound {
   /** Loads closer than this are equal: sums of fractions do not come out even. */
   private static final double EQUAL = 1e-9;
 
+  /** Serving the task's files is itself a part of its home's load, and ends when it returns. */
+  private static final double SERVING_CORES = 0.5;
+
   private final Tunes tunes;
   private final Worth worth;
   private final Situation situation;
@@ -126,6 +129,7 @@ final class BalanceRound {
     }
     busiest = movable.stream().mapToDouble(Candidate::busyCores).max().orElse(0);
     relieveMemory();
+    returnToFiles();
     balanceLoad();
     for (Candidate candidate : movable) {
       stays.computeIfAbsent(candidate.id(), id -> explain(candidate));
@@ -173,6 +177,29 @@ final class BalanceRound {
             Comparator.comparingDouble((NodeState peer) -> peer.load() + peer.unit())
                 .thenComparing(NodeState::name))
         .toList();
+  }
+
+  /** A task that mostly waits for files gains at least half of its time on a free core at home. */
+  private void returnToFiles() {
+    for (Candidate candidate : List.copyOf(movable)) {
+      if (!situation.waitingForFiles().contains(candidate.id()) || !candidate.move().saves()) {
+        continue;
+      }
+      targets.stream()
+          .filter(target -> target.name().equals(candidate.id().home()) && takes(target, candidate))
+          .filter(
+              home ->
+                  home.loadAfter(candidate.request()) * home.speed()
+                      <= 1 + SERVING_CORES / home.cores())
+          .map(
+              home ->
+                  new Option(
+                      candidate, home, candidate.remainingSeconds() / 2, cost(candidate, home)))
+          .filter(option -> pays(option, margin) && departures.size() < budget(false))
+          .findAny()
+          .ifPresent(
+              option -> depart(option, Departure.FILES, figures(option.target(), candidate)));
+    }
   }
 
   private void relieveMemory() {

@@ -1,6 +1,8 @@
 package dev.mosey.policy.balance;
 
+import dev.mosey.protocol.id.ProcessId;
 import java.util.List;
+import java.util.Set;
 
 /**
  * All that a round of balancing may look at.
@@ -12,6 +14,7 @@ import java.util.List;
  * @param movesFree how many moves more may be under way from here, 0 or more
  * @param stay whether this node was told to keep its processes
  * @param caution by how much more than usual a move must gain, 1 or more: {@link MoveAudit#caution}
+ * @param waitingForFiles the candidates that mostly wait for their home's files
  */
 public record Situation(
     NodeState self,
@@ -20,7 +23,8 @@ public record Situation(
     MoveCosts costs,
     int movesFree,
     boolean stay,
-    double caution) {
+    double caution,
+    Set<ProcessId> waitingForFiles) {
   /** Copies the lists. */
   public Situation {
     peers = List.copyOf(peers);
@@ -28,6 +32,18 @@ public record Situation(
     if (!(caution >= 1)) {
       throw new IllegalArgumentException("caution is 1 or more, was " + caution);
     }
+  }
+
+  /** Creates a situation in which no candidate waits for files. */
+  public Situation(
+      NodeState self,
+      List<NodeState> peers,
+      List<Candidate> candidates,
+      MoveCosts costs,
+      int movesFree,
+      boolean stay,
+      double caution) {
+    this(self, peers, candidates, costs, movesFree, stay, caution, Set.of());
   }
 
   /** Of a node whose moves have paid. */

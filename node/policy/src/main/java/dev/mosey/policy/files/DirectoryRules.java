@@ -4,6 +4,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Exclusion;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Decides which jobs need the submitter's working directory, and words the outcome for users. */
@@ -36,33 +38,74 @@ public final class DirectoryRules {
    */
   public static boolean needsProof(
       FilesMode requested, FilesMode setting, String cwd, boolean isSubmittersOwn) {
-    if (requested != null) {
-      return requested == FilesMode.SHARED;
+    if (requested == FilesMode.SHARED) {
+      return true;
     }
-    return setting == FilesMode.SHARED && isSubmittersOwn && !NODE_LOCAL.contains(cwd);
+    return (requested == null ? setting : requested) != FilesMode.LOCAL
+        && isSubmittersOwn
+        && !NODE_LOCAL.contains(cwd);
   }
 
-  /** Records the verdicts of a check for a job. Undetermined nodes are left for a later check. */
+  /**
+   * Records the verdicts of a check for a job. Undetermined nodes are left for a later check.
+   *
+   * @param exports null if the job has none
+   * @param cannotMount tells why a node cannot mount the exports, or null
+   */
   public static DirectoryOrigin origin(
-      NodeName node, String path, String id, Map<NodeName, Verdict> verdicts) {
+      NodeName node,
+      String path,
+      String id,
+      Map<NodeName, Verdict> verdicts,
+      Exports exports,
+      Function<NodeName, String> cannotMount) {
+    DirectoryOrigin bare = new DirectoryOrigin(node, path, id, null, null, exports, 0);
     List<NodeName> sharedWith = new ArrayList<>();
     List<Exclusion> excluded = new ArrayList<>();
+    int mounting = 0;
     for (Map.Entry<NodeName, Verdict> entry : new TreeMap<>(verdicts).entrySet()) {
       Verdict verdict = entry.getValue();
       if (verdict == Verdict.UNKNOWN || entry.getKey().equals(node)) {
         continue;
       }
-      if (verdict == Verdict.SAME && sharedWith.size() < RECORDED_NODES_MAX) {
+      boolean mounts = !ExportRules.toMount(exports, verdict == Verdict.SAME).isEmpty();
+      String reason = mounts ? cannotMount.apply(entry.getKey()) : null;
+      if (obstacle(verdict, bare, reason) != null) {
+        excluded.add(new Exclusion(entry.getKey(), verdict, reason));
+      } else if (verdict == Verdict.SAME) {
         sharedWith.add(entry.getKey());
-      } else if (verdict != Verdict.SAME && excluded.size() < RECORDED_NODES_MAX) {
-        excluded.add(new Exclusion(entry.getKey(), verdict));
+      } else {
+        mounting++;
       }
     }
-    return new DirectoryOrigin(node, path, id, sharedWith, excluded);
+    return new DirectoryOrigin(
+        node, path, id, bounded(sharedWith), bounded(excluded), exports, mounting);
   }
 
-  /** Explains why a node with this verdict cannot run a job; null for {@code SAME}. */
-  public static String obstacle(Verdict verdict, DirectoryOrigin origin) {
+  private static <T> List<T> bounded(List<T> nodes) {
+    return nodes.subList(0, Math.min(nodes.size(), RECORDED_NODES_MAX));
+  }
+
+  /** Explains why the check at submission has excluded a node; null if it has not. */
+  public static String exclusion(DirectoryOrigin origin, NodeName node) {
+    Exclusion found = origin == null ? null : origin.exclusionOf(node);
+    return found == null ? null : obstacle(found.verdict(), origin, found.cannotMount());
+  }
+
+  /** Words the reason why a node cannot mount a job's exports. */
+  public static String cannotMount(DirectoryOrigin origin, String reason) {
+    return "it cannot mount the files of " + origin.node() + ": " + reason;
+  }
+
+  /**
+   * Explains why a node with this verdict cannot run a job; null if it can.
+   *
+   * @param cannotMount why the node cannot mount the exports that it needs, or null
+   */
+  public static String obstacle(Verdict verdict, DirectoryOrigin origin, String cannotMount) {
+    if (verdict == Verdict.SAME || origin.isExported()) {
+      return cannotMount == null ? null : cannotMount(origin, cannotMount);
+    }
     String path = origin.path();
     return switch (verdict) {
       case SAME -> null;
@@ -79,7 +122,7 @@ public final class DirectoryRules {
    */
   public static Optional<String> confinement(JobSpec spec) {
     DirectoryOrigin origin = spec.origin();
-    if (origin == null || !origin.sharedWith().isEmpty()) {
+    if (origin == null || !origin.sharedWith().isEmpty() || origin.mountingNodes() > 0) {
       return Optional.empty();
     }
     List<Exclusion> lost =
@@ -87,14 +130,29 @@ public final class DirectoryRules {
     if (lost.isEmpty()) {
       return Optional.empty();
     }
+    Exclusion first = lost.getFirst();
+    if (first.cannotMount() != null && (origin.isExported() || first.verdict() == Verdict.SAME)) {
+      return Optional.of(
+          "only "
+              + origin.node()
+              + " has this job's files, and "
+              + names(lost)
+              + " cannot mount them ("
+              + first.node()
+              + ": "
+              + first.cannotMount()
+              + ")");
+    }
     return Optional.of(
         "only "
             + origin.node()
             + " has this job's files: "
             + notShared(origin.path(), lost)
-            + "; to use other nodes, submit from a shared directory, send the files with mosq"
+            + "; to use other nodes, export the directory with "
+            + filesOption(spec, ".")
+            + ", send the files with mosq"
             + " submit --in and --out, or use each node's own files with "
-            + localFilesOption(spec));
+            + filesOption(spec, "local"));
   }
 
   /**
@@ -106,7 +164,7 @@ public final class DirectoryRules {
     List<Exclusion> others =
         spec.on().stream()
             .filter(spec::mayRunOn)
-            .map(node -> new Exclusion(node, verdicts.getOrDefault(node, Verdict.UNKNOWN)))
+            .map(node -> new Exclusion(node, verdicts.getOrDefault(node, Verdict.UNKNOWN), null))
             .filter(each -> each.verdict() != Verdict.SAME)
             .toList();
     List<Exclusion> missing =
@@ -127,15 +185,15 @@ public final class DirectoryRules {
           notShared(path, different)
               + ", so the job uses the files that it finds there"
               + (mayChangeNodes ? ", and continues among other files if it migrates; " : "; ")
-              + localFilesOption(spec)
+              + filesOption(spec, "local")
               + " turns this warning off");
     }
     return warnings.stream().reduce((first, second) -> first + "; " + second);
   }
 
   /** The Slurm commands have no {@code --files} option. */
-  private static String localFilesOption(JobSpec spec) {
-    return spec.slurm() == null ? "--files local" : "MOSEY_FILES=local";
+  private static String filesOption(JobSpec spec, String value) {
+    return (spec.slurm() == null ? "--files " : "MOSEY_FILES=") + value;
   }
 
   private static String notShared(String cwd, List<Exclusion> nodes) {

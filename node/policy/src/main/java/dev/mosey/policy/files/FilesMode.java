@@ -2,6 +2,8 @@ package dev.mosey.policy.files;
 
 /** The values of {@code --files} and of the setting {@code mosd.gateway.files}. */
 public enum FilesMode {
+  /** Nodes that do not share the working directory mount it, if it can be exported. */
+  EXPORT,
   /** The job runs only on nodes that see the submitter's working directory. */
   SHARED,
   /** The job runs in whatever directory a node has under that path. */
@@ -14,9 +16,11 @@ public enum FilesMode {
    */
   public static FilesMode parse(String word) {
     return switch (word) {
+      case "export" -> EXPORT;
       case "shared" -> SHARED;
       case "local" -> LOCAL;
-      default -> throw new IllegalArgumentException("use shared or local, not '" + word + "'");
+      default ->
+          throw new IllegalArgumentException("use export, shared or local, not '" + word + "'");
     };
   }
 }

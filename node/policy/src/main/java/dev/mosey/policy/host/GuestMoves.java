@@ -104,7 +104,8 @@ final class GuestMoves {
             guest.spec(),
             bytes,
             last == null ? null : last.blob(),
-            Departure.isBalancers(guest.move().reason())));
+            Departure.isBalancers(guest.move().reason()),
+            Departure.FILES.equals(guest.move().reason())));
   }
 
   private void sendImage(Guest guest, Image image) {

@@ -5,7 +5,6 @@ import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.KeptRoom;
@@ -137,10 +136,9 @@ public final class Obstacles {
 
   /** What waiting does not change, or null. */
   static String lasting(JobSpec spec, NodeState state) {
-    DirectoryOrigin origin = spec.origin();
-    DirectoryOrigin.Verdict excluded = origin == null ? null : origin.exclusionOf(state.name());
+    String excluded = DirectoryRules.exclusion(spec.origin(), state.name());
     if (excluded != null) {
-      return DirectoryRules.obstacle(excluded, origin);
+      return excluded;
     }
     if (!spec.mayRunOn(state.name())) {
       return spec.on().isEmpty() || spec.on().contains(state.name())

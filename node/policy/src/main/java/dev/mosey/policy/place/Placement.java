@@ -6,6 +6,7 @@ import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.QueueHead;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 
@@ -31,6 +33,7 @@ public final class Placement {
   private final int lookAhead;
   private final RandomGenerator random;
   private final RoomWishes wishes;
+  private final BiPredicate<JobSpec, NodeName> isWarm;
   private final Map<NodeName, Integer> given;
   private final Map<NodeName, Room> rooms = new LinkedHashMap<>();
   private final List<Assignment> assignments = new ArrayList<>();
@@ -43,7 +46,9 @@ public final class Placement {
       int lookAhead,
       RandomGenerator random,
       RoomWishes wishes,
-      Map<NodeName, Integer> given) {
+      Map<NodeName, Integer> given,
+      BiPredicate<JobSpec, NodeName> isWarm) {
+    this.isWarm = isWarm;
     this.policy = policy;
     this.home = home;
     this.lookAhead = lookAhead;
@@ -80,7 +85,8 @@ public final class Placement {
       List<Room> rooms,
       int lookAhead,
       RandomGenerator random) {
-    return match(policy, home, heads, rooms, lookAhead, random, null, Map.of());
+    return match(
+        policy, home, heads, rooms, lookAhead, random, null, Map.of(), (job, host) -> false);
   }
 
   /**
@@ -98,8 +104,9 @@ public final class Placement {
       int lookAhead,
       RandomGenerator random,
       RoomWishes wishes,
-      Map<NodeName, Integer> given) {
-    Placement round = new Placement(policy, home, rooms, lookAhead, random, wishes, given);
+      Map<NodeName, Integer> given,
+      BiPredicate<JobSpec, NodeName> isWarm) {
+    Placement round = new Placement(policy, home, rooms, lookAhead, random, wishes, given, isWarm);
     round.run(heads);
     return new Matches(List.copyOf(round.assignments), List.copyOf(round.blocked));
   }
@@ -232,6 +239,7 @@ public final class Placement {
         head.spec().resources(),
         head.id().number(),
         head.now() ? given : Map.of(),
+        host -> isWarm.test(head.spec(), host),
         random);
   }
 

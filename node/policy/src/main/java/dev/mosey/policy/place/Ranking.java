@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -37,7 +38,7 @@ public final class Ranking {
    * A host with what decides.
    *
    * @param given how many it was given of late
-   * @param away 0 = it is the home
+   * @param away 0 for the home, 1 for a host that has the job's files cached, otherwise 2
    * @param draw by chance, the more cores are free the smaller
    */
   private record Rated(
@@ -59,13 +60,14 @@ public final class Ranking {
       Resources request,
       long turn,
       RandomGenerator random) {
-    return of(policy, home, states, request, turn, Map.of(), random);
+    return of(policy, home, states, request, turn, Map.of(), host -> false, random);
   }
 
   /**
    * The same, where those who are equally good take turns.
    *
    * @param given how many each was given of late; absent = none
+   * @param isWarm whether a host has the job's files cached
    */
   static List<NodeName> of(
       BalancePolicy policy,
@@ -74,9 +76,10 @@ public final class Ranking {
       Resources request,
       long turn,
       Map<NodeName, Integer> given,
+      Predicate<NodeName> isWarm,
       RandomGenerator random) {
     return switch (policy.placing()) {
-      case PRICE -> byPrice(policy, home, states, request, given, random);
+      case PRICE -> byPrice(policy, home, states, request, given, isWarm, random);
       case CHANCE -> {
         List<Rated> rated = new ArrayList<>();
         for (NodeState state : states) {
@@ -102,6 +105,7 @@ public final class Ranking {
       List<NodeState> states,
       Resources request,
       Map<NodeName, Integer> given,
+      Predicate<NodeName> isWarm,
       RandomGenerator random) {
     Market market = Market.of(states);
     List<Rated> rated = new ArrayList<>(states.size());
@@ -123,7 +127,7 @@ public final class Ranking {
               price,
               now.loadAfter(request),
               given.getOrDefault(state.name(), 0),
-              state.name().equals(home) ? 0 : 1,
+              state.name().equals(home) ? 0 : isWarm.test(state.name()) ? 1 : 2,
               draw(now, random)));
     }
     double price = Math.min(NEARLY * cheapest, cheapest + step);
@@ -138,7 +142,7 @@ public final class Ranking {
     rated.sort(
         Comparator.comparingDouble((Rated one) -> Math.max(price, one.price()))
             .thenComparingInt(one -> one.load() <= load ? one.given() : most)
-            .thenComparingInt(one -> one.load() <= load ? one.away() : 1)
+            .thenComparingInt(one -> one.load() <= load ? one.away() : 2)
             .thenComparingDouble(Rated::draw));
     return names(rated);
   }

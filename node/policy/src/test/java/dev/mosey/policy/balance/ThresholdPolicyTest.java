@@ -19,10 +19,12 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.tune.Tunes;
+import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -345,5 +347,23 @@ class ThresholdPolicyTest {
     assertThat(prospects.getFirst().gainSeconds()).isCloseTo(30, within(0.1));
     assertThat(prospects.getLast().gainSeconds()).isNegative();
     assertThat(prospects).allSatisfy(each -> assertThat(each.costSeconds()).isPositive());
+  }
+
+  @Test
+  void aTaskThatMostlyWaitsForFilesReturnsToItsHomeIfACoreIsFreeThere() {
+    assertThat(departuresFromBeta(0, Set.of(id(1))))
+        .singleElement()
+        .extracting(departure -> departure.target().value(), Departure::reason)
+        .containsExactly("alpha", "files");
+    assertThat(departuresFromBeta(0, Set.of())).isEmpty();
+    assertThat(departuresFromBeta(1, Set.of(id(1)))).isEmpty();
+  }
+
+  private static List<Departure> departuresFromBeta(double homeLoad, Set<ProcessId> waiting) {
+    Situation idle = situation(node("beta", 0.2), List.of(node("alpha", homeLoad)), process(1, 60));
+    return decide(
+            new Situation(
+                idle.self(), idle.peers(), idle.candidates(), idle.costs(), 1, false, 1, waiting))
+        .departures();
   }
 }

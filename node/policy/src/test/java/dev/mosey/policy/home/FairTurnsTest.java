@@ -212,7 +212,8 @@ class FairTurnsTest {
     NodeName name = home.id.node();
     List<Room> rooms = nodes.stream().map(host -> host.room(home)).toList();
     Placement.Matches matches =
-        Placement.match(POLICY, name, home.heads(), rooms, 64, random, home.wishes, Map.of());
+        Placement.match(
+            POLICY, name, home.heads(), rooms, 64, random, home.wishes, Map.of(), (_, _) -> false);
     home.line.placed(home.heads(), matches.assignments());
     BooksReply.Placed placed =
         (BooksReply.Placed) home.turn(new BooksCommand.Place(matches.assignments()));

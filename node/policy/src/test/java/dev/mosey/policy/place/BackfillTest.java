@@ -207,7 +207,8 @@ class BackfillTest {
                         work.id, work.spec, List.of(Run.of(0)), 1, 50, 0, work.since, Set.of()))
             .toList();
     Placement.Matches matches =
-        Placement.match(POLICY, home.name, heads, rooms, 64, random, home.wishes, Map.of());
+        Placement.match(
+            POLICY, home.name, heads, rooms, 64, random, home.wishes, Map.of(), (_, _) -> false);
     for (Assignment assignment : matches.assignments()) {
       Work work =
           home.queue.stream().filter(w -> w.id.number() == assignment.job()).findFirst().get();

@@ -38,7 +38,8 @@ class GivenOfLateTest {
                 1,
                 new SplittableRandom(job),
                 null,
-                given.counts(nowMillis))
+                given.counts(nowMillis),
+                (_, _) -> false)
             .assignments()
             .getFirst();
     NodeName host = placed.host().node();

@@ -107,4 +107,24 @@ class RankingTest {
     NodeState enough = node(BETA, 0.25, 1, 0, 11_000, 0);
     assertThat(firsts(enough, queue)).containsOnlyKeys("beta");
   }
+
+  @Test
+  void ofEqualHostsTheOneWithAWarmCacheIsFirstButLoadCountsMore() {
+    for (long seed = 0; seed < 20; seed++) {
+      for (int running : List.of(0, 4)) {
+        List<NodeState> hosts = List.of(node(BETA, 0, 100), node(GAMMA, running, 100));
+        assertThat(
+                Ranking.of(
+                    POLICY,
+                    ALPHA,
+                    hosts,
+                    Resources.NONE,
+                    seed,
+                    Map.of(),
+                    GAMMA::equals,
+                    new SplittableRandom(seed)))
+            .startsWith(running == 0 ? GAMMA : BETA);
+      }
+    }
+  }
 }

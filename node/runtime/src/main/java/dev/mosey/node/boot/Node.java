@@ -14,6 +14,8 @@ import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SharedUsers;
 import dev.mosey.node.config.UnsafeSettings;
+import dev.mosey.node.files.JobFiles;
+import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.Events;
 import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.home.Home;
@@ -110,6 +112,8 @@ final class Node {
   private final ActorRef<LoadMonitor.Command> loads;
   private final CompletableFuture<ActorRef<LoadMonitor.Command>> loadsKnown =
       new CompletableFuture<>();
+  private final FileService files;
+  private final CompletableFuture<JobFiles> jobFiles = new CompletableFuture<>();
   private final Gateway gateway;
   private final PlacingGate gate;
   private final HttpPort.Urls http;
@@ -195,6 +199,7 @@ final class Node {
     this.homeFetcher =
         new BlobFetcher(parts.cluster()::streamOf, parts.key()::sslContext, store.blobs(), streams);
     store.books().broken().thenAccept(why -> parts.broken().accept(why.getMessage()));
+    this.files = fileService();
     this.host = spawn(ProcessHost.create(hostParts()), "host");
     this.home = spawn(Home.create(homeParts()), "home");
     home.tell(new Home.Joined(false));
@@ -207,6 +212,7 @@ final class Node {
     }
     spawn(ActorWatchdog.create(vital(), () -> ending, parts.broken()), "vitals");
     this.gateway = gateway();
+    jobFiles.complete(gateway.jobFiles());
     wire();
     this.gate =
         new PlacingGate(store.directory(), () -> home.tell(new Home.Observe(this::queueChanged)));
@@ -259,6 +265,18 @@ final class Node {
     return Map.of("host", host, "home", home, "scheduler", scheduler, "load monitor", loads);
   }
 
+  private FileService fileService() {
+    Path data = parts.store().directory().path();
+    return new FileService(
+        parts.self().node(),
+        parts.settings().files(),
+        users,
+        users == Users.ONE ? data : ProcessHost.directory(data, users),
+        List.of(data, parts.settings().keyDirectory()),
+        fetcher::open,
+        blocking);
+  }
+
   private HomeParts homeParts() {
     NodeStore store = parts.store();
     return new HomeParts(
@@ -305,7 +323,9 @@ final class Node {
         parts.carried(),
         parts.cluster()::otherKinds,
         users,
-        spec -> this.gateway.directoryObstacle(spec));
+        spec -> jobFiles.thenCompose(known -> known.prepare(spec)),
+        files.mounts(),
+        resumption -> this.gateway.rollBack(resumption));
   }
 
   private SchedulerParts schedulerParts() {
@@ -371,6 +391,11 @@ final class Node {
             });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
     home.tell(new Home.Follow(events::told));
+    // A deputy has the home's name, but not its disks.
+    if (!parts.deputy()) {
+      home.tell(new Home.WatchPlacements(files.exports()));
+      blobServer.serveFiles(files.exports()::serve);
+    }
     parts
         .office()
         .deliverTo(
@@ -520,6 +545,7 @@ final class Node {
         "closing the books",
         AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, END_PATIENCE, system.scheduler()),
         END_PATIENCE);
+    files.close();
     blobServer.close();
     fetcher.close();
     homeFetcher.close();
@@ -568,7 +594,8 @@ final class Node {
             new AttachedStreams(parts.self().node()::equals, blobServer.attachments(), fetcher),
             parts.store().directory().path(),
             users,
-            parts.deputy());
+            parts.deputy(),
+            files);
     return new Gateway(system, wanted, blocking);
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.node.config;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.files.daemon.FilesSettings;
 import dev.mosey.node.gateway.GatewaySettings;
 import dev.mosey.node.keeper.KeeperSettings;
 import dev.mosey.node.load.LoadSettings;
@@ -32,6 +33,7 @@ import java.util.TreeSet;
  * @param load sampling and gossip
  * @param schedule placing and moving
  * @param gateway bounds of the HTTP interface, and what a submit gets that does not say
+ * @param files how the files of jobs are exported and mounted
  * @param sharing where the books of its home are
  * @param users whether several people share the cluster, and who has which part in it
  * @param unsafe what takes promises back, for proofs
@@ -52,6 +54,7 @@ public record NodeSettings(
     LoadSettings load,
     ScheduleSettings schedule,
     GatewaySettings gateway,
+    FilesSettings files,
     SharedSettings sharing,
     SharedUsers users,
     UnsafeSettings unsafe,
@@ -86,6 +89,7 @@ public record NodeSettings(
         load,
         schedule,
         gateway,
+        files,
         sharing,
         users,
         unsafe,
@@ -120,6 +124,7 @@ public record NodeSettings(
         LoadSettings.read(mosd.in("load")),
         ScheduleSettings.read(mosd.in("schedule"), mosd.in("guests")),
         GatewaySettings.read(mosd.in("gateway")),
+        FilesSettings.read(mosd.in("files")),
         SharedSettings.read(mosd.in("store")),
         users,
         UnsafeSettings.read(mosd.in("unsafe")),

@@ -1,6 +1,7 @@
 package dev.mosey.node.files;
 
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
@@ -54,8 +55,14 @@ public final class DirectoryInspector {
    *
    * @param verdict {@code UNKNOWN} if the evidence was not sufficient
    * @param id the directory's {@link DirectoryId} on the node that compared, or null
+   * @param ability whether that node can mount the files of others; null if it does not say
    */
-  public record Finding(Verdict verdict, String id) {}
+  public record Finding(Verdict verdict, String id, ExportRules.Ability ability) {
+    /** Creates a finding that says nothing about mounting. */
+    public Finding(Verdict verdict, String id) {
+      this(verdict, id, null);
+    }
+  }
 
   /** Both ids are part of the key, so a verdict does not outlive a mount on either side. */
   private record Pair(String theirs, String ours) {}

@@ -2,7 +2,6 @@ package dev.mosey.node.files;
 
 import dev.mosey.node.files.DirectoryInspector.Evidence;
 import dev.mosey.node.files.DirectoryInspector.Finding;
-import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
@@ -13,7 +12,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds out which nodes share a directory. The gateway surveys the cluster when a job is submitted,
- * and a host calls {@link #obstacle} before it starts or accepts a task.
+ * and a host calls {@link #verdict(JobSpec)} before it starts or accepts a task.
  */
 public final class DirectoryVerifier {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryVerifier.class);
@@ -131,16 +129,11 @@ public final class DirectoryVerifier {
     return findings;
   }
 
-  /** Returns why this node may not run the job in its working directory. Never fails. */
-  public CompletableFuture<Optional<String>> obstacle(JobSpec spec) {
-    DirectoryOrigin origin = spec.origin();
-    if (origin == null || origin.node().equals(self)) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    }
-    return CompletableFuture.supplyAsync(() -> verdict(spec, origin), blocking)
+  /** Returns whether this node shares the directory of another node's job. Never fails. */
+  public CompletableFuture<Verdict> verdict(JobSpec spec) {
+    return CompletableFuture.supplyAsync(() -> verdict(spec, spec.origin()), blocking)
         .completeOnTimeout(Verdict.UNKNOWN, HOST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionally(failure -> Verdict.UNKNOWN)
-        .thenApply(verdict -> Optional.ofNullable(DirectoryRules.obstacle(verdict, origin)));
+        .exceptionally(failure -> Verdict.UNKNOWN);
   }
 
   private Verdict verdict(JobSpec spec, DirectoryOrigin origin) {

@@ -6,6 +6,7 @@ import dev.mosey.node.files.DirectoryInspector.Finding;
 import dev.mosey.node.files.DirectoryPeers;
 import dev.mosey.node.files.DirectoryVerifier;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
 import dev.mosey.protocol.json.Json;
@@ -28,6 +29,7 @@ final class DirectoriesApi implements DirectoryPeers {
 
   private final ClusterQueries cluster;
   private final DirectoryVerifier verifier;
+  private final Supplier<ExportRules.Ability> ability;
   private final boolean isDeputy;
   private final Executor blocking;
 
@@ -37,9 +39,15 @@ final class DirectoriesApi implements DirectoryPeers {
    * @param isDeputy whether this node stands in for a lost home. A deputy has that home's name but
    *     another machine's disks, so it takes no part in checks.
    */
-  DirectoriesApi(ClusterQueries cluster, Users users, boolean isDeputy, Executor blocking) {
+  DirectoriesApi(
+      ClusterQueries cluster,
+      Users users,
+      Supplier<ExportRules.Ability> ability,
+      boolean isDeputy,
+      Executor blocking) {
     LongSupplier clock = () -> System.nanoTime() / 1_000_000;
     this.cluster = cluster;
+    this.ability = ability;
     this.isDeputy = isDeputy;
     this.blocking = blocking;
     this.verifier =
@@ -65,7 +73,10 @@ final class DirectoriesApi implements DirectoryPeers {
 
   private CompletableFuture<ApiResponse> answer(Supplier<Finding> finding) {
     return CompletableFuture.supplyAsync(
-        () -> ApiResponse.ok(isDeputy ? new Finding(Verdict.UNKNOWN, null) : finding.get()),
+        () -> {
+          Finding found = isDeputy ? new Finding(Verdict.UNKNOWN, null) : finding.get();
+          return ApiResponse.ok(new Finding(found.verdict(), found.id(), ability.get()));
+        },
         blocking);
   }
 

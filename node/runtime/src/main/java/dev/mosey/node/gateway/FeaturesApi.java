@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway;
 
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.FeaturesView.OfCluster;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
@@ -9,13 +10,14 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** What each node can do, and what all of them can. */
 final class FeaturesApi {
   private final ClusterQueries everywhere;
-  private final OfNode here;
+  private final Supplier<CompletableFuture<OfNode>> here;
 
-  FeaturesApi(ClusterQueries everywhere, OfNode here) {
+  FeaturesApi(ClusterQueries everywhere, Supplier<CompletableFuture<OfNode>> here) {
     this.everywhere = everywhere;
     this.here = here;
   }
@@ -26,14 +28,24 @@ final class FeaturesApi {
         .on(
             "GET",
             "local/features",
-            (request, none) -> CompletableFuture.completedFuture(ApiResponse.ok(List.of(here))));
+            (request, none) -> here.get().thenApply(node -> ApiResponse.ok(List.of(node))));
   }
 
   private CompletableFuture<ApiResponse> all(ApiRequest request) {
-    CompletableFuture<List<OfNode>> own = CompletableFuture.completedFuture(List.of(here));
+    CompletableFuture<List<OfNode>> own = here.get().thenApply(List::of);
     return everywhere
         .ofAll("/local/features", request.user(), own, OfNode[].class)
         .thenApply(page -> ApiResponse.ok(view(page)));
+  }
+
+  /** Adds the one feature that can change while the node runs. */
+  static OfNode withMounts(OfNode node, ExportRules.Ability ability) {
+    String glibc = ability.platform().glibc();
+    String able =
+        "mounts the files of other nodes" + (glibc == null ? "" : " up to glibc " + glibc);
+    return listed(node.kinds()).isEmpty()
+        ? node
+        : node.withFiles(ability.obstacle() == null ? able : ability.obstacle());
   }
 
   private static FeaturesView view(Page<OfNode> page) {

@@ -5,6 +5,10 @@ import dev.mosey.node.cluster.ClusterLife;
 import dev.mosey.node.cluster.Post;
 import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SharedUsers;
+import dev.mosey.node.files.JobFiles;
+import dev.mosey.node.files.Resumption;
+import dev.mosey.node.files.SubmitterFiles;
+import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.home.FinishedResults;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.home.JobHistory;
@@ -27,7 +31,6 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
-import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Call;
 import dev.mosey.protocol.wire.CallAnswer;
@@ -135,6 +138,7 @@ public final class Gateway {
    * @param data its data directory
    * @param users whose files it reads
    * @param isDeputy whether this node stands in for a lost home
+   * @param files exports and mounts the files of jobs
    */
   public record Parts(
       Actors actors,
@@ -158,7 +162,8 @@ public final class Gateway {
       AttachedStreams attached,
       Path data,
       Users users,
-      boolean isDeputy) {}
+      boolean isDeputy,
+      FileService files) {}
 
   private final Federation federation;
   private final ClusterQueries everywhere;
@@ -167,6 +172,8 @@ public final class Gateway {
   private final NodesApi nodes;
   private final LinksApi links;
   private final DirectoriesApi directories;
+  private final JobFiles jobFiles;
+  private final RollbackApi rollback;
   private final ActorSystem<?> system;
   private final Api api = new Api();
   private final HttpServer server;
@@ -186,7 +193,9 @@ public final class Gateway {
     this.system = system;
     this.reader = new HomeReader(asking, parts.history(), parts.output(), blocking);
     SumsApi sums = new SumsApi(reader, everywhere, federation);
-    this.jobs = new JobsApi(asking, reader, everywhere, sums);
+    this.jobs =
+        new JobsApi(
+            asking, reader, everywhere, sums, new WhyFiles(everywhere, parts.files().mounts()));
     JobNumbers numbers = new JobNumbers(self, everywhere::names, jobs::find);
     api.naming(numbers::named);
     ForgetNodeApi word = new ForgetNodeApi(asking, self, parts.cluster(), jobs, everywhere);
@@ -198,8 +207,13 @@ public final class Gateway {
             word,
             everywhere,
             blocking);
-    this.directories = new DirectoriesApi(everywhere, parts.users(), parts.isDeputy(), blocking);
+    this.directories =
+        new DirectoriesApi(
+            everywhere, parts.users(), parts.files()::ability, parts.isDeputy(), blocking);
     directories.register(api);
+    this.rollback = new RollbackApi(everywhere, parts.files().exports(), blocking);
+    rollback.register(api);
+    this.jobFiles = jobFiles(parts, asking, blocking);
     submitApi(parts, asking, numbers, blocking).register(api);
     jobs.register(api);
     nodes.register(api);
@@ -214,7 +228,13 @@ public final class Gateway {
     new ProcessApi(
             asking, reader, everywhere, usage, guests, parts.users(), parts.blobs(), blocking)
         .register(api);
-    new FeaturesApi(everywhere, parts.features()).register(api);
+    new FeaturesApi(
+            everywhere,
+            () ->
+                CompletableFuture.supplyAsync(
+                    () -> FeaturesApi.withMounts(parts.features(), parts.files().ability()),
+                    blocking))
+        .register(api);
     new KeyApi(parts.key(), api::handle, everywhere, settings.keyOverlap(), blocking).register(api);
     this.links =
         new LinksApi(
@@ -244,14 +264,33 @@ public final class Gateway {
         everywhere,
         nodes,
         new SubmitDirectoryCheck(
-            everywhere, directories.verifier(), parts.users(), settings.files(), parts.isDeputy()),
+            everywhere,
+            directories.verifier(),
+            parts.keepsBooks() ? parts.files().planner() : null,
+            parts.users(),
+            settings.files(),
+            parts.isDeputy()),
         parts.clock(),
         blocking);
   }
 
-  /** Returns why this node may not run the job in its working directory. Never fails. */
-  public CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
-    return directories.verifier().obstacle(spec);
+  private JobFiles jobFiles(Parts parts, Asking asking, Executor blocking) {
+    return new SubmitterFiles(
+        everywhere.self(),
+        directories.verifier(),
+        parts.files(),
+        () -> asking.loads(view -> new Tunes(view.tuneSet()).partners()),
+        blocking);
+  }
+
+  /** Has a task's home roll its files back to a checkpoint. Fails if the home cannot be asked. */
+  public CompletableFuture<Resumption.Answer> rollBack(Resumption resumption) {
+    return rollback.ask(resumption);
+  }
+
+  /** Returns how the tasks of this host reach their files. */
+  public JobFiles jobFiles() {
+    return jobFiles;
   }
 
   private void describe(Executor blocking) {

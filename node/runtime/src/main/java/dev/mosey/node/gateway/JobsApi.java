@@ -56,19 +56,23 @@ final class JobsApi {
   private final ClusterQueries everywhere;
   private final SumsApi sums;
   private final WhyMoved whyMoved;
+  private final WhyFiles whyFiles;
 
-  JobsApi(Asking asking, JobReader reader, ClusterQueries everywhere, SumsApi sums) {
+  JobsApi(
+      Asking asking, JobReader reader, ClusterQueries everywhere, SumsApi sums, WhyFiles whyFiles) {
     this.sums = sums;
     this.asking = asking;
     this.changes = new ProcessFollower(asking);
     this.reader = reader;
     this.everywhere = everywhere;
+    this.whyFiles = whyFiles;
     this.whyMoved = new WhyMoved(asking, everywhere);
   }
 
   /** Adds the entries of the table. */
   void register(Api api) {
     whyMoved.register(api);
+    whyFiles.register(api);
     api.on("GET", "jobs", (request, none) -> list(request).thenApply(ApiResponse::ok), LIST)
         .on(
             "GET",
@@ -408,8 +412,10 @@ final class JobsApi {
         .thenCombine(
             reader.find(id.job(), id.first()),
             (why, job) ->
-                whyMoved.complete(
-                    why.orElseThrow(() -> unknown(id)), job.orElseThrow(() -> unknown(id))))
+                whyMoved
+                    .complete(
+                        why.orElseThrow(() -> unknown(id)), job.orElseThrow(() -> unknown(id)))
+                    .thenCombine(whyFiles.remark(job.orElseThrow()), Why::withRemark))
         .thenCompose(answer -> answer)
         .thenApply(ApiResponse::ok);
   }

@@ -121,7 +121,10 @@ final class SubmitApi {
     return tunes
         .get()
         .thenApplyAsync(
-            now -> directories.apply(wanted, specify(wanted, request, rules.with(now))), blocking)
+            now ->
+                directories.apply(
+                    wanted, specify(wanted, request, rules.with(now)), now.partners()),
+            blocking)
         .thenCompose(
             checked ->
                 send(request, wanted, checked.spec())

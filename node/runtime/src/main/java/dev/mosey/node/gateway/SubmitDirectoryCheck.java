@@ -4,23 +4,30 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.DirectoryInspector.Evidence;
 import dev.mosey.node.files.DirectoryInspector.Finding;
 import dev.mosey.node.files.DirectoryVerifier;
+import dev.mosey.node.files.daemon.ExportPlanner;
+import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.FilesMode;
+import dev.mosey.policy.partner.Partners;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
-/** Restricts a submitted job to the nodes that see the submitter's working directory. */
+/** Restricts a submitted job to the nodes that share or can mount its working directory. */
 final class SubmitDirectoryCheck {
   /**
    * The outcome for one job.
@@ -32,18 +39,26 @@ final class SubmitDirectoryCheck {
 
   private final ClusterQueries cluster;
   private final DirectoryVerifier verifier;
+  private final ExportPlanner planner;
   private final Users users;
   private final FilesMode setting;
   private final boolean isDeputy;
 
+  /**
+   * Creates the check of a node.
+   *
+   * @param planner null if this node cannot serve files, because it is not the home of its jobs
+   */
   SubmitDirectoryCheck(
       ClusterQueries cluster,
       DirectoryVerifier verifier,
+      ExportPlanner planner,
       Users users,
       FilesMode setting,
       boolean isDeputy) {
     this.cluster = cluster;
     this.verifier = verifier;
+    this.planner = planner;
     this.users = users;
     this.setting = setting;
     this.isDeputy = isDeputy;
@@ -54,35 +69,76 @@ final class SubmitDirectoryCheck {
    *
    * @throws ApiException 428 if the client must create a marker, 422 if no node sees its directory
    */
-  Result apply(SubmitRequest request, JobSpec spec) {
+  Result apply(SubmitRequest request, JobSpec spec, Partners partners) {
     String path = pathToCheck(request, spec);
     FilesMode requested = mode(request, path);
     if (path == null) {
       return new Result(spec, null);
     }
     Path cwd = Path.of(path).normalize();
-    boolean isOwn = request.cwdId() != null || isInHome(request, spec.user(), cwd);
-    if (!DirectoryRules.needsProof(requested, setting, cwd.toString(), isOwn)) {
+    Path home = homeOf(request, spec.user());
+    boolean isOwn =
+        request.cwdId() != null
+            || (requested == FilesMode.EXPORT && request.usesDirectory() != null)
+            || (home != null && cwd.startsWith(home.normalize()));
+    boolean needsProof = DirectoryRules.needsProof(requested, setting, cwd.toString(), isOwn);
+    if (!needsProof && named(request).isEmpty()) {
       return new Result(spec, null);
     }
     Map<NodeName, Finding> findings = findings(request, spec, path);
+    boolean isHere =
+        findings.containsKey(cluster.self())
+            && findings.get(cluster.self()).verdict() == Verdict.SAME;
+    boolean wantsExports = (requested == null ? setting : requested) == FilesMode.EXPORT;
+    Exports exports = wantsExports ? exports(request, spec, isHere, home, cwd) : null;
+    if (!needsProof && exports.workingDirectory() == null && !exports.named().isEmpty()) {
+      // The working directory is each node's own, so only the named directories must be reached.
+      path = exports.named().getFirst();
+      findings = survey(spec.user(), path);
+    }
+    return restrict(request, spec, path, findings, exports, partners);
+  }
+
+  private Result restrict(
+      SubmitRequest request,
+      JobSpec spec,
+      String path,
+      Map<NodeName, Finding> findings,
+      Exports exports,
+      Partners partners) {
     Map<NodeName, Verdict> verdicts = new TreeMap<>();
     findings.forEach((node, finding) -> verdicts.put(node, finding.verdict()));
-    if (!spec.on().isEmpty() && requested == null) {
+    NodeName node =
+        verdicts.get(cluster.self()) == Verdict.SAME
+            ? cluster.self()
+            : verdicts.keySet().stream()
+                .filter(each -> verdicts.get(each) == Verdict.SAME)
+                .findFirst()
+                .orElse(null);
+    Function<NodeName, String> cannotMount =
+        host ->
+            ExportRules.obstacle(
+                exports,
+                findings.get(host).ability(),
+                Op.PROTOCOL_VERSION,
+                !partners.cluster(host).equals(partners.cluster(node)));
+    DirectoryOrigin origin =
+        node == null
+            ? null
+            : DirectoryRules.origin(
+                node, path, findings.get(node).id(), verdicts, exports, cannotMount);
+    boolean isDefault = request.files() == null && named(request).isEmpty();
+    boolean servesNamedNodes =
+        origin != null
+            && origin.isExported()
+            && spec.on().stream().allMatch(each -> origin.exclusionOf(each) == null);
+    if (!spec.on().isEmpty() && isDefault && !servesNamedNodes) {
       return new Result(spec, DirectoryRules.namedNodesWarning(spec, path, verdicts).orElse(null));
     }
-    Optional<NodeName> origin =
-        verdicts.get(cluster.self()) == Verdict.SAME
-            ? Optional.of(cluster.self())
-            : verdicts.keySet().stream()
-                .filter(node -> verdicts.get(node) == Verdict.SAME)
-                .findFirst();
-    if (origin.isPresent()) {
-      String id = findings.get(origin.get()).id();
-      return new Result(
-          spec.withOrigin(DirectoryRules.origin(origin.get(), path, id, verdicts)), null);
+    if (origin != null) {
+      return new Result(spec.withOrigin(origin), null);
     }
-    if (request.cwdId() == null && requested == null) {
+    if (request.cwdId() == null && isDefault) {
       return new Result(
           spec,
           cluster.self()
@@ -96,6 +152,27 @@ final class SubmitDirectoryCheck {
             + " MOSEY_FILES=local");
   }
 
+  private static List<String> named(SubmitRequest request) {
+    return request.exports() == null ? List.of() : request.exports();
+  }
+
+  /** Returns null if nothing is exported by default, and the job names nothing. */
+  private Exports exports(
+      SubmitRequest request, JobSpec spec, boolean isHere, Path home, Path cwd) {
+    boolean isPossible = planner != null && isHere && spec.kind() == Kind.COMMAND;
+    if (!isPossible && !named(request).isEmpty()) {
+      throw ApiException.refused(
+          "only a command that is submitted on its home node's machine can export directories",
+          "send the files with mosq submit --in and --out");
+    }
+    try {
+      return isPossible ? planner.plan(spec.user(), home, cwd, named(request)) : null;
+    } catch (IllegalArgumentException | IOException e) {
+      throw ApiException.refused(
+          "cannot export the job's files: " + e.getMessage(), "check the paths of --files");
+    }
+  }
+
   /** Returns null for a job that uses only a directory of its own. */
   private static String pathToCheck(SubmitRequest request, JobSpec spec) {
     String used = request.usesDirectory();
@@ -107,7 +184,8 @@ final class SubmitDirectoryCheck {
   }
 
   private static FilesMode mode(SubmitRequest request, String path) {
-    if (request.files() == null) {
+    boolean namesPaths = !named(request).isEmpty();
+    if (request.files() == null && !namesPaths) {
       return null;
     }
     if (path == null) {
@@ -115,20 +193,32 @@ final class SubmitDirectoryCheck {
           "--files does not apply to a job with --in or --out, which has its own directory",
           "leave --files out");
     }
+    if (namesPaths && request.files() != null && !request.files().equals("export")) {
+      throw ApiException.refused(
+          "--files " + request.files() + " exports nothing, so it cannot be combined with a path",
+          "leave one of them out");
+    }
     try {
-      return FilesMode.parse(request.files());
+      return namesPaths ? FilesMode.EXPORT : FilesMode.parse(request.files());
     } catch (IllegalArgumentException e) {
       throw ApiException.refused("invalid value for 'files': " + e.getMessage(), null);
     }
   }
 
+  private List<NodeName> reachableNodes() {
+    return cluster.nodes().stream()
+        .filter(MembershipView.Node::reachable)
+        .map(MembershipView.Node::name)
+        .filter(node -> !isDeputy || !cluster.isSelf(node))
+        .toList();
+  }
+
+  private Map<NodeName, Finding> survey(String user, String path) {
+    return verifier.survey(user, path, verifier.idOf(user, path), reachableNodes()).join();
+  }
+
   private Map<NodeName, Finding> findings(SubmitRequest request, JobSpec spec, String path) {
-    List<NodeName> nodes =
-        cluster.nodes().stream()
-            .filter(MembershipView.Node::reachable)
-            .map(MembershipView.Node::name)
-            .filter(node -> !isDeputy || !cluster.isSelf(node))
-            .toList();
+    List<NodeName> nodes = reachableNodes();
     String id = isDeputy ? null : verifier.idOf(spec.user(), path);
     if (id != null && (request.cwdId() == null || request.cwdId().equals(id))) {
       return verifier.survey(spec.user(), path, id, nodes).join();
@@ -148,13 +238,11 @@ final class SubmitDirectoryCheck {
     return verifier.ask(nodes, new Evidence(spec.user(), path, request.cwdId(), marker, null));
   }
 
-  private boolean isInHome(SubmitRequest request, String user, Path cwd) {
+  private Path homeOf(SubmitRequest request, String user) {
     String sent = request.env() == null ? null : request.env().get("HOME");
-    Path home = sent != null && sent.startsWith("/") ? Path.of(sent) : homeOf(user);
-    return home != null && cwd.startsWith(home.normalize());
-  }
-
-  private Path homeOf(String user) {
+    if (sent != null && sent.startsWith("/")) {
+      return Path.of(sent);
+    }
     try {
       Account account = users.account(user);
       return account != null

@@ -7,6 +7,8 @@ import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -74,6 +77,24 @@ public final class Home {
    * is on the disk. It is called by the home's thread and must only pass it on.
    */
   public record Follow(Consumer<List<EventView>> follower) implements Command {}
+
+  /** Registers the listener. */
+  public record WatchPlacements(PlacementListener listener) implements Command {}
+
+  /**
+   * Is told on the home's thread where tasks with exports run, before their hosts are. Its methods
+   * must not block.
+   */
+  public interface PlacementListener {
+    /** An attempt has been placed. The image is null if it starts from the beginning. */
+    void placed(ProcessId task, int incarnation, String host, JobSpec spec, Image image);
+
+    /** The attempt that was reported for this task has ended or has been superseded. */
+    void removed(ProcessId task);
+
+    /** All current placements have been reported. The predicate is valid only during the call. */
+    void complete(Predicate<ProcessId> isLive);
+  }
 
   /** Answered as soon as the books are open. */
   public record WhenOpen(ActorRef<BooksId> replyTo) implements Command {}

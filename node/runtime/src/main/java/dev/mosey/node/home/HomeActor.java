@@ -76,6 +76,7 @@ final class HomeActor {
   private final Withholding withholding;
   private final EffectRunner effects;
   private final Sweeper sweeper;
+  private final ExportPlacements placements = new ExportPlacements();
   private ActorRef<BooksReplica.Command> replica;
   private boolean replicaHasBooks;
   private final List<Consumer<Home.Queue>> observers = new ArrayList<>();
@@ -193,6 +194,7 @@ final class HomeActor {
         observe.observer().accept(queue);
       }
       case Home.Follow follow -> followers.add(follow.follower());
+      case Home.WatchPlacements watch -> placements.listen(watch.listener());
       case Home.Inspect inspect ->
           inspect
               .replyTo()
@@ -447,7 +449,11 @@ final class HomeActor {
       growing.ended(row.id());
       early.ended(row.id());
     }
-    OutputStart.of(state.books(), done.turn().events()).forEach(this::begins);
+    List<OutputStart> placed = OutputStart.of(state.books(), done.turn().events());
+    placed.forEach(this::begins);
+    if (!opened || !done.turn().events().isEmpty()) {
+      placements.update(state.books(), opened ? placed : OutputStart.all(state.books()));
+    }
     project(done.sequenceNumber(), done.rows());
     publish(done);
     done.answer();

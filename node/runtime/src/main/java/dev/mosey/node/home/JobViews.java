@@ -263,7 +263,8 @@ final class JobViews {
         job.expectedMemoryMb(),
         job.timeLimitSeconds(),
         job.partition(),
-        element.attempts());
+        element.attempts(),
+        job.exports());
   }
 
   private Draft draft(Job job, JobSpec spec, int position) {
@@ -483,7 +484,8 @@ final class JobViews {
           expectedMemoryMb,
           whole && spec.timeLimitMillis() > 0 ? spec.timeLimitMillis() / MILLIS : null,
           whole && spec.slurm() != null ? spec.slurm().partition() : null,
-          attempts);
+          attempts,
+          whole && spec.exports() != null ? spec.exports().directories() : null);
     }
   }
 }

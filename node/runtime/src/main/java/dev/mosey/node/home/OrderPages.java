@@ -2,6 +2,7 @@ package dev.mosey.node.home;
 
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import java.util.ArrayList;
@@ -104,9 +105,11 @@ final class OrderPages {
     for (String resource : spec.resources().amounts().keySet()) {
       bytes += text(resource) + WORD_BYTES;
     }
-    int named = spec.on().size() + spec.excludedNodes().size() + spec.after().size();
-    int sharing = spec.origin() == null ? 0 : 1 + spec.origin().sharedWith().size();
-    return bytes + (named + sharing) * ORDER_BYTES;
+    if (spec.origin() != null) {
+      bytes += Json.bytes(spec.origin()).length;
+    }
+    int named = spec.on().size() + spec.not().size() + spec.after().size();
+    return bytes + named * ORDER_BYTES;
   }
 
   private static int blob(Blob blob) {

@@ -21,9 +21,16 @@ import java.util.List;
  * @param stderr the same for standard error
  * @param spec what it is
  * @param host where it runs
+ * @param image from which it resumes, or null
  */
 record OutputStart(
-    ProcessId id, int incarnation, long stdout, long stderr, JobSpec spec, String host) {
+    ProcessId id,
+    int incarnation,
+    long stdout,
+    long stderr,
+    JobSpec spec,
+    String host,
+    Image image) {
   /** Whether all of it is kept, because it goes to a file. */
   boolean whole() {
     return spec.stdoutFile() != null || spec.stderrFile() != null;
@@ -81,6 +88,7 @@ record OutputStart(
         image == null ? 0 : image.stdout(),
         image == null ? 0 : image.stderr(),
         job.spec(),
-        element.host() == null ? "" : element.host().node().value());
+        element.host() == null ? "" : element.host().node().value(),
+        image);
   }
 }

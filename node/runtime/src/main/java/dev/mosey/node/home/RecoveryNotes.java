@@ -65,7 +65,10 @@ final class RecoveryNotes {
           + time(from)
           + cause
           + (spec.staging() == null
-              ? "; changes to files after that time may have been applied twice"
+              ? spec.exports() == null || spec.origin().mountingNodes() == 0
+                  ? "; changes to files after that time may have been applied twice"
+                  : "; later changes to files were rolled back if it had mounted them, and may"
+                      + " otherwise have been applied twice"
               : "");
     }
     return null;

@@ -1,6 +1,7 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.host.BodyEvent.Packed;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 
 /**
@@ -93,4 +94,12 @@ interface Body {
 
   /** It is over and its place may be tidied up; kills without an event what still runs. */
   void discard();
+
+  /** Announces where the next pause takes it; null if that is not known. */
+  default void willMoveTo(NodeName target) {}
+
+  /** Returns whether the program waits for its home's files, and so cannot work. */
+  default boolean isBlockedOnFiles() {
+    return false;
+  }
 }

@@ -1,11 +1,14 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.files.daemon.HostMount;
+import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.keeper.BodySurroundings;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.node.stream.BaseCopy;
 import dev.mosey.node.user.UnknownUserException;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsEffect;
 import dev.mosey.policy.host.GuestsEffect.StartBody;
 import dev.mosey.policy.host.GuestsInput;
@@ -25,6 +28,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -52,6 +56,7 @@ final class BodyFactory {
   private static final Logger LOG = LoggerFactory.getLogger(BodyFactory.class);
 
   private static final int BROUGHT_MAX = 1_000;
+  private static final long OFFER_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final ProcessHost.Parts parts;
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
@@ -67,6 +72,9 @@ final class BodyFactory {
 
   private final AtomicBoolean looking = new AtomicBoolean();
   private volatile boolean diskFull;
+
+  /** When each task was offered to this node, its home, because it mostly waited for files. */
+  private final Map<ProcessId, Long> returned = new ConcurrentHashMap<>();
 
   /** Images that were checked as they were written here a moment ago, and not read since. */
   private final Set<String> brought = ConcurrentHashMap.newKeySet();
@@ -97,7 +105,8 @@ final class BodyFactory {
             parts.settings(),
             parts.attachments(),
             parts.others(),
-            files);
+            files,
+            parts.rollback());
     this.pool = new WorkerPool(parts.keeper(), parts.settings(), files);
     this.environments = new Environments(parts.blobs());
     this.bases = new BaseImages(parts.source(), files.images());
@@ -134,7 +143,31 @@ final class BodyFactory {
   /** What others see of the guests. */
   ProcessHost.Guests view(HostMachine guests) {
     changes.look(guests.all());
-    return Views.of(guests, changes, diskFull);
+    if (!returned.isEmpty()) {
+      Set<ProcessId> here = new HashSet<>();
+      guests.all().forEach(guest -> here.add(guest.id()));
+      guests.arrivals().forEach(arrival -> here.add(arrival.id()));
+      returned
+          .entrySet()
+          .removeIf(
+              offer ->
+                  !here.contains(offer.getKey())
+                      && System.nanoTime() - offer.getValue() > OFFER_NANOS);
+    }
+    return Views.of(guests, changes, diskFull, this::fileUse);
+  }
+
+  private ProcessHost.FileUse fileUse(Guest guest) {
+    if (guest.spec().exports() == null) {
+      return ProcessHost.FileUse.ORDINARY;
+    }
+    TaskMount task = parts.mounts().find(guest.id());
+    if (task != null && task.isMostlyWaiting()) {
+      return ProcessHost.FileUse.WAITING;
+    }
+    return returned.containsKey(guest.id())
+        ? ProcessHost.FileUse.RETURNED
+        : ProcessHost.FileUse.ORDINARY;
   }
 
   /** Finds out whether there is room for what guests bring; a disk that hangs holds up nobody. */
@@ -176,7 +209,9 @@ final class BodyFactory {
     }
     return switch (spec.kind()) {
       case COMMAND, JAVA ->
-          spec.staging() != null || parts.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
+          spec.staging() != null
+                  || spec.exports() != null
+                  || parts.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
               ? null
               : "it has no directory " + spec.cwd();
       case UNKNOWN -> "it can't run this kind of program";
@@ -189,25 +224,30 @@ final class BodyFactory {
    * @param tell gets {@link ProcessCommand.Ready}
    */
   void prepare(StartBody start, Consumer<ProcessCommand> tell) {
-    directoryObstacle(start.spec())
+    parts
+        .jobFiles()
+        .prepare(start.spec())
         .thenAccept(
-            obstacle -> {
-              if (obstacle.isEmpty()) {
-                fetchAndMake(start, tell);
+            access -> {
+              if (access.obstacle() == null) {
+                fetchAndMake(start, access.mount(), tell);
               } else {
                 BodyEvent.Refused refused =
-                    new BodyEvent.Refused(RefusalCode.NO_DIRECTORY, obstacle.get());
+                    new BodyEvent.Refused(RefusalCode.NO_DIRECTORY, access.obstacle());
                 tell.accept(new ProcessCommand.Ready(null, refused));
               }
             });
   }
 
-  /** Returns why this node may not run the job in its working directory. Never fails. */
+  /** Returns why this node cannot give the job its files, and mounts them if it can. */
   CompletableFuture<Optional<String>> directoryObstacle(JobSpec spec) {
-    return parts.directoryObstacle().apply(spec);
+    return parts
+        .jobFiles()
+        .prepare(spec)
+        .thenApply(access -> Optional.ofNullable(access.obstacle()));
   }
 
-  private void fetchAndMake(StartBody start, Consumer<ProcessCommand> tell) {
+  private void fetchAndMake(StartBody start, HostMount mount, Consumer<ProcessCommand> tell) {
     JobSpec spec = start.spec();
     Blob image = start.image() == null ? null : start.image().blob();
     String obstacle = start.image() == null ? null : obstacle(start.image());
@@ -222,7 +262,7 @@ final class BodyFactory {
             && spec.blobs().stream().allMatch(environments::has)
             && missing(spec).isEmpty();
     if (known && !unread) {
-      tell.accept(make(start));
+      tell.accept(make(start, mount));
       return;
     }
     CompletableFuture.runAsync(() -> spec.blobs().forEach(this::look), blocking)
@@ -238,7 +278,7 @@ final class BodyFactory {
             (done, failure) ->
                 tell.accept(
                     failure == null
-                        ? make(start)
+                        ? make(start, mount)
                         : new ProcessCommand.Ready(null, refusal(failure))),
             blocking);
   }
@@ -306,7 +346,7 @@ final class BodyFactory {
   }
 
   /** The body of a guest whose blobs are all here, or why there is none. */
-  ProcessCommand.Ready make(StartBody start) {
+  ProcessCommand.Ready make(StartBody start, HostMount mount) {
     JobSpec spec = start.spec();
     BodyEvent.Refused refused = refusedFor(spec.user());
     if (refused != null) {
@@ -315,10 +355,15 @@ final class BodyFactory {
     try {
       Map<String, String> environment = environments.of(spec.env());
       Path cwd = Path.of(spec.cwd());
+      MountedFiles.Order mounted = mount == null ? null : new MountedFiles.Order(mount, null);
       if (spec.attached() != null && spec.attached().beside() != null) {
+        TaskMount task =
+            parts.mounts() == null ? null : parts.mounts().find(spec.attached().beside());
+        mounted = task == null ? null : new MountedFiles.Order(task.mount(), task);
         String other = spec.attached().beside().toString();
         Optional<BodySurroundings> there =
-            BodySurroundings.of("MOSEY_ID", other, parts.users().account(spec.user()));
+            BodySurroundings.of(
+                "MOSEY_ID", other, parts.users().account(spec.user()), task != null);
         if (there.isEmpty()) {
           String why = other + " has no process on " + place.node();
           return new ProcessCommand.Ready(null, new BodyEvent.Refused(RefusalCode.NOT_ABLE, why));
@@ -338,7 +383,8 @@ final class BodyFactory {
               environment,
               cwd,
               start.devices(),
-              files.of(start.id(), start.incarnation()));
+              files.of(start.id(), start.incarnation()),
+              mounted);
       return new ProcessCommand.Ready(maker(order), null);
     } catch (IOException | RuntimeException e) {
       String why = "its environment can't be read: " + Lines.of(e);
@@ -361,10 +407,13 @@ final class BodyFactory {
    * The same for one that runs on from the daemon before this one. That may have run all programs
    * as itself, or each as its user, where this one does not.
    *
-   * @param pid of its first process; 0 = not told, or none runs
+   * @param kept what the previous daemon has left of the body
    */
-  ProcessCommand.Ready again(StartBody start, long pid) {
-    ProcessCommand.Ready ready = make(start);
+  ProcessCommand.Ready again(StartBody start, HandedOver.Kept kept) {
+    long pid = kept.pid();
+    HostMount mount =
+        kept.mount() == null ? null : parts.mounts().adopt(kept.mount(), start.spec());
+    ProcessCommand.Ready ready = make(start, mount);
     try {
       boolean isStranger =
           ready.failed() == null
@@ -404,6 +453,9 @@ final class BodyFactory {
    * not stand still for it; also when something could not be had: the start will say so.
    */
   CompletionStage<Void> expect(NodeName source, Offer offer) {
+    if (offer.forFiles()) {
+      returned.put(offer.id(), System.nanoTime());
+    }
     boolean isLive = offer.spec().kind() == Kind.COMMAND && offer.spec().move() == MoveMode.LIVE;
     if (isLive && offer.base() != null) {
       return warm(offer.id(), offer.spec())

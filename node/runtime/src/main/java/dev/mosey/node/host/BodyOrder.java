@@ -19,6 +19,7 @@ import java.util.Map;
  * @param cwd where it is to run, unless its files are brought to it
  * @param devices what it has for itself, by resource
  * @param directory a directory of its own in the data directory
+ * @param files the mount of its home's files, or null
  */
 record BodyOrder(
     ProcessId id,
@@ -29,4 +30,11 @@ record BodyOrder(
     Map<String, String> environment,
     Path cwd,
     Map<String, List<String>> devices,
-    Path directory) {}
+    Path directory,
+    MountedFiles.Order files) {
+
+  /** Returns the path under which the program finds a file of this host. */
+  Path visible(Path path) {
+    return files == null ? path : files.mount().visible(path.toAbsolutePath());
+  }
+}

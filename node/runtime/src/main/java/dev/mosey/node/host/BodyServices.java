@@ -1,12 +1,15 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.files.Resumption;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.policy.balance.MachineKind;
 import dev.mosey.protocol.id.NodeName;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -22,6 +25,7 @@ import java.util.function.Supplier;
  * @param attachments where the streams of attached programs are met by their clients
  * @param others of which kinds the other nodes are; null among them of who does not say
  * @param files where they have what is theirs
+ * @param rollback asks a task's home to roll its files back
  */
 record BodyServices(
     NodeName node,
@@ -32,4 +36,5 @@ record BodyServices(
     HostSettings settings,
     Attachments attachments,
     Supplier<List<MachineKind>> others,
-    GuestFiles files) {}
+    GuestFiles files,
+    Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}

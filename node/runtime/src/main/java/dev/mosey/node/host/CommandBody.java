@@ -1,5 +1,7 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.files.daemon.TaskMount;
+import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.host.BodyEvent.Packed;
 import dev.mosey.node.keeper.BodyExit;
 import dev.mosey.node.keeper.BodyGroups;
@@ -13,6 +15,7 @@ import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.node.stream.LeftStreams;
 import dev.mosey.node.user.Account;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -60,6 +63,10 @@ final class CommandBody implements Body {
   /** Where it runs, when its files are brought to it; else null. */
   private final WorkDirectory work;
 
+  /** Null unless it runs in a mount of its home's files. */
+  private final MountedFiles mounted;
+
+  private final ControlLines control = new ControlLines();
   private long leaseBootMillis;
   private dev.mosey.node.keeper.KeeperBody running;
   private long cpuMillisBefore;
@@ -95,6 +102,7 @@ final class CommandBody implements Body {
 
   private boolean lapsed;
   private boolean discarded;
+  private boolean isKilled;
 
   /** Its standard input is its client's own. */
   private boolean readsItself;
@@ -131,6 +139,7 @@ final class CommandBody implements Body {
     this.memory = new MemoryLimit(order.spec().resources().memoryMb(), place.blocking(), tell);
     this.work = order.spec().staging() == null ? null : new WorkDirectory(order, place);
     this.progress = PrintedProgress.of(order, place);
+    this.mounted = order.files() == null ? null : new MountedFiles(order, this::killProcesses);
   }
 
   @Override
@@ -155,7 +164,8 @@ final class CommandBody implements Body {
         overByItself,
         readers == null ? 0 : readers.ahead(),
         written[1],
-        written[2]);
+        written[2],
+        mounted == null ? null : mounted.mountId());
   }
 
   @Override
@@ -206,6 +216,11 @@ final class CommandBody implements Body {
       if (saving != null) {
         saving.lay(image);
         left = saving.streams();
+        BodyEvent.Refused refused = saving.prepareFiles(image);
+        if (refused != null) {
+          tell.accept(refused);
+          return;
+        }
       }
       if (work != null && begins && !comes) {
         work.lay();
@@ -233,37 +248,32 @@ final class CommandBody implements Body {
       // Its own may come with its image.
       boolean isThere = work != null && Files.isDirectory(work.path());
       Path own = isThere ? work.path() : order.directory();
-      Path directory = work == null ? order.cwd() : own;
+      Path directory = work == null ? order.cwd() : order.visible(own);
       group = place.keeper().groups().make(groupName(), spec.resources());
       if (group != null) {
         environment.put(BodySpec.CGROUP, group.toString());
       }
       // It came along, and says where its user was.
       environment.replace("PWD", directory.toString());
+      boolean hasInputFile = spec.attached() == null && spec.stdin() != null;
+      Path input = hasInputFile ? place.files().lend(spec.user(), spec.stdin().sha256()) : null;
       BodySpec.Builder builder =
-          BodySpec.of(saving == null ? commandLine() : saving.command(commandLine()))
+          BodySpec.of(command(directory, input))
               .environment(environment)
-              .directory(directory)
+              .directory(mounted == null ? directory : Path.of("/"))
               .as(account)
               .nice(place.settings().nice())
               .leaseBootMillis(leaseBootMillis)
               .outputCreditBytes(place.settings().outputWindowBytes());
-      if (saving != null && saving.isSteered()) {
+      if (reportsItsStart()) {
         builder.control();
       }
       if (spec.attached() != null) {
-        Attached.Terminal terminal = spec.attached().terminal();
-        if (saving != null) {
-          builder.stdinPipe();
-        } else if (terminal == null) {
-          readsItself = AttachedProgram.usePipes(spec.attached(), builder.stdinPipe(), environment);
-        } else {
-          builder.terminal(terminal.rows(), terminal.columns(), terminal.stderrApart());
-        }
-        builder.outputCreditBytes(place.attachments().windowBytes());
-      } else if (spec.stdin() != null) {
-        builder.stdinFile(place.files().lend(spec.user(), spec.stdin().sha256()));
+        attachStreams(builder, environment);
+      } else if (input != null) {
+        builder.stdinFile(input);
       }
+      control.clear();
       pid = 0;
       runs = false;
       running = place.keeper().spawn(builder.build(), new Listener());
@@ -277,6 +287,50 @@ final class CommandBody implements Body {
       String what = spec.script() == null ? "" : "its script: ";
       tell.accept(new BodyEvent.Refused(BodyFactory.refusal(e).code(), what + Lines.of(e)));
     }
+  }
+
+  private void attachStreams(BodySpec.Builder builder, Map<String, String> environment) {
+    Attached attached = order.spec().attached();
+    Attached.Terminal terminal = attached.terminal();
+    if (saving != null) {
+      builder.stdinPipe();
+    } else if (terminal == null) {
+      readsItself = AttachedProgram.usePipes(attached, builder.stdinPipe(), environment);
+    } else {
+      builder.terminal(terminal.rows(), terminal.columns(), terminal.stderrApart());
+    }
+    builder.outputCreditBytes(place.attachments().windowBytes());
+  }
+
+  private List<String> command(Path directory, Path input) throws IOException {
+    List<String> program = saving == null ? commandLine() : saving.command(commandLine());
+    return mounted == null
+        ? program
+        : mounted.command(directory, input, saving instanceof LiveSaving, program);
+  }
+
+  /** Whether the program is started by a helper, which reports on the control channel. */
+  private boolean reportsItsStart() {
+    return mounted != null || (saving != null && saving.isSteered());
+  }
+
+  /** The mount has lost the attempt's files. The exit is then reported as a loss. */
+  private synchronized void killProcesses() {
+    if (running != null) {
+      running.kill();
+    }
+  }
+
+  @Override
+  public synchronized void willMoveTo(NodeName target) {
+    if (saving instanceof LiveSaving live) {
+      live.willMoveTo(target);
+    }
+  }
+
+  @Override
+  public boolean isBlockedOnFiles() {
+    return mounted != null && mounted.isBlocked();
   }
 
   private String groupName() {
@@ -347,8 +401,12 @@ final class CommandBody implements Body {
   @Override
   public synchronized void kill() {
     asked = false;
+    isKilled = true;
     if (readers != null) {
       readers.waitForHomeAlone();
+    }
+    if (mounted != null) {
+      mounted.releaseAfterGrace();
     }
     if (running != null) {
       running.kill();
@@ -501,6 +559,9 @@ final class CommandBody implements Body {
     if (running != null) {
       running.kill();
     }
+    if (mounted != null) {
+      mounted.release();
+    }
     if (saving != null || work != null || order.spec().script() != null) {
       place.blocking().execute(() -> place.files().delete(order.directory()));
     }
@@ -530,9 +591,13 @@ final class CommandBody implements Body {
     if (saved && pausing != 0) {
       int request = pausing;
       pausing = 0;
-      place.blocking().execute(() -> saving.packSaved(request, left, this::spawn));
+      afterFiles(() -> saving.packSaved(request, left, this::spawn));
     } else if (saved) {
-      spawn();
+      if (mounted == null) {
+        spawn();
+      } else {
+        afterFiles(this::spawn);
+      }
     } else if (lapsed) {
       tell.accept(BodyEvent.Lost.leaseLapsed(cpuMillisBefore));
     } else {
@@ -548,7 +613,7 @@ final class CommandBody implements Body {
         // For those of its array that come after it.
         tell.accept(new BodyEvent.Usage(cpuMillisBefore, exit.peakRssBytes(), 0));
       }
-      if (work == null) {
+      if (work == null && mounted == null) {
         tell.accept(new BodyEvent.Ended(how, cpuMillisBefore, itself));
       } else {
         leave(how, itself);
@@ -571,8 +636,42 @@ final class CommandBody implements Body {
         .blocking()
         .execute(
             () -> {
-              WorkDirectory.Left left = work.leave(how);
+              TaskMount.Result result = mounted == null ? null : mounted.finish().join();
+              if (result != null && result.outcome() == Outcome.LOST) {
+                reportLoss(how, result.reason());
+                return;
+              }
+              Exit exit = result == null ? how : mounted.judge(how, result);
+              WorkDirectory.Left left =
+                  work == null ? new WorkDirectory.Left(exit, null) : work.leave(exit);
               tell.accept(new BodyEvent.Ended(left.exit(), cpuMillisBefore, itself, left.files()));
+            });
+  }
+
+  /** A task that its host has killed has ended, whatever became of its last writes. */
+  private synchronized void reportLoss(Exit how, String reason) {
+    if (isKilled) {
+      tell.accept(
+          new BodyEvent.Ended(Exit.signal(SIGKILL).because(how.why()), cpuMillisBefore, false));
+      return;
+    }
+    if (attachment != null) {
+      attachment.close();
+    }
+    tell.accept(new BodyEvent.Lost(reason, cpuMillisBefore));
+  }
+
+  /** Continues with a program that has saved itself, once its writes are at home. */
+  private void afterFiles(Runnable next) {
+    place
+        .blocking()
+        .execute(
+            () -> {
+              if (mounted == null || mounted.finish().join().outcome() == Outcome.DELIVERED) {
+                next.run();
+              } else {
+                leave(Exit.code(0), false);
+              }
             });
   }
 
@@ -585,7 +684,7 @@ final class CommandBody implements Body {
         pid = startedPid;
       }
       // What is steered says itself when its program runs.
-      if (saving == null || !saving.isSteered()) {
+      if (!reportsItsStart()) {
         begun(body);
       }
     }
@@ -619,8 +718,14 @@ final class CommandBody implements Body {
     public void control(dev.mosey.node.keeper.KeeperBody body, byte[] bytes) {
       body.grantControl(bytes.length);
       synchronized (CommandBody.this) {
-        if (saving instanceof LiveSaving live) {
-          live.lines(bytes).forEach(line -> hear(body, live, line));
+        for (String line : control.add(bytes)) {
+          if (saving instanceof LiveSaving live) {
+            hear(body, live, line);
+          } else if (LiveAnswer.of(line) instanceof LiveAnswer.NotStarted failed) {
+            notStarted(failed);
+          } else {
+            begun(body);
+          }
         }
       }
     }
@@ -650,16 +755,18 @@ final class CommandBody implements Body {
           giveAll(body, live);
         }
         case LiveAnswer.Unable unable -> notSaved(live, unable.why());
-        case LiveAnswer.NotStarted failed -> {
-          discarded = true; // its end is none of a program
-          boolean isFirstStart = order.image() == null && !started;
-          RefusalCode code =
-              failed.code() == RefusalCode.RESTORE_FAILED && isFirstStart
-                  ? RefusalCode.NOT_ABLE
-                  : failed.code();
-          tell.accept(new BodyEvent.Refused(code, failed.why()));
-        }
+        case LiveAnswer.NotStarted failed -> notStarted(failed);
       }
+    }
+
+    private void notStarted(LiveAnswer.NotStarted failed) {
+      discarded = true; // The helper's exit is not that of a program.
+      boolean isFirstStart = order.image() == null && !started;
+      RefusalCode code =
+          failed.code() == RefusalCode.RESTORE_FAILED && isFirstStart
+              ? RefusalCode.NOT_ABLE
+              : failed.code();
+      tell.accept(new BodyEvent.Refused(code, failed.why()));
     }
 
     private void giveAll(dev.mosey.node.keeper.KeeperBody body, LiveSaving live) {

@@ -43,11 +43,11 @@ final class CommandLine {
     if (travels) {
       Files.copy(kept, script);
     } else {
-      Files.createSymbolicLink(script, kept.toAbsolutePath());
+      Files.createSymbolicLink(script, order.visible(kept.toAbsolutePath()));
     }
     List<String> line = new ArrayList<>(deaf(order.spec().slurm()));
     line.addAll(interpreter(kept));
-    line.add(script.toString());
+    line.add(order.visible(script).toString());
     line.addAll(of(order).subList(1, order.spec().command().size()));
     return line;
   }
@@ -101,7 +101,7 @@ final class CommandLine {
     environment.put("MOSEY_HOST", host);
     environment.put("MOSEY_INCARNATION", Integer.toString(order.incarnation()));
     if (checkpoints != null) {
-      environment.put("MOSEY_CHECKPOINT_DIR", checkpoints.toString());
+      environment.put("MOSEY_CHECKPOINT_DIR", order.visible(checkpoints).toString());
     }
     if (order.entry() != null) {
       environment.put("MOSEY_ENTRY", order.entry());

@@ -1,5 +1,6 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.files.undo.UndoLogs;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.Users;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   JOB-INCARNATION/   a guest's own: work, checkpoint, travels, images, script
  *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by name
+ *   undo-1/            in a shared cluster, the undo logs of this node's file servers
  *   images/            in a shared cluster, older images that the daemon brings
  * </pre>
  *
@@ -108,6 +110,7 @@ final class GuestFiles {
     String name = path.getFileName().toString();
     return !isShared()
         || Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+            && !name.equals(UndoLogs.DIRECTORY)
             && !name.equals(LENT)
             && !name.equals(IMAGES);
   }

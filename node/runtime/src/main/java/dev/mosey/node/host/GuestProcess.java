@@ -5,6 +5,7 @@ import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsEffect.StartBody;
 import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.policy.host.Idleness;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
@@ -301,7 +302,7 @@ final class GuestProcess {
         message ->
             switch (message) {
               case FromBody from -> heard(from.event());
-              case ProcessCommand.Pause wish -> pause(wish.forMove());
+              case ProcessCommand.Pause wish -> pause(wish.forMove(), wish.target());
               case ProcessCommand.Rest rest -> rest(rest.rests());
               case ProcessCommand.Resume ignored -> resume();
               case ProcessCommand.Stop stop -> stop(stop);
@@ -394,7 +395,8 @@ final class GuestProcess {
         if (most > 0 && usage.processes() > most) {
           return kill("it was " + usage.processes() + " processes; processes-max is " + most);
         }
-        boolean couldWork = outbox.empty() && !pausing.isWished() && !rests;
+        boolean couldWork =
+            outbox.empty() && !pausing.isWished() && !rests && !body.isBlockedOnFiles();
         if (idleness.isOver(cpuMillis, couldWork, millis()) && why.asked() == null) {
           return stop(new ProcessCommand.Stop(start.spec().graceMillis(), "idle limit"));
         }
@@ -478,11 +480,12 @@ final class GuestProcess {
                 id, incarnation, cpuMillis, rssBytes, progress, wroteAtMillis));
   }
 
-  private Behavior<ProcessCommand> pause(boolean forMove) {
+  private Behavior<ProcessCommand> pause(boolean forMove, NodeName target) {
     int request = pausing.begin(forMove);
     if (!forMove) {
       body.willBeStored();
     }
+    body.willMoveTo(target);
     body.pause(request);
     timers.startSingleTimer(
         new PauseOver(request), Duration.ofMillis(Math.max(start.spec().graceMillis(), 1)));

@@ -67,6 +67,7 @@ public record HandedOver(
    *     client has
    * @param stdout how many bytes it has written there; a version before this one did not say
    * @param stderr the same for standard error
+   * @param mount the id of the mount of its home's files, or null
    */
   public record Kept(
       long body,
@@ -76,10 +77,11 @@ public record HandedOver(
       boolean itself,
       long clientAhead,
       long stdout,
-      long stderr) {
+      long stderr,
+      String mount) {
     /** One that runs, or is to be started. */
     public Kept(long body, long pid, long cpuMillis) {
-      this(body, pid, cpuMillis, null, false, 0, 0, 0);
+      this(body, pid, cpuMillis, null, false, 0, 0, 0, null);
     }
   }
 

@@ -154,7 +154,7 @@ final class HostActor {
   private void adoptCarried(HandedOver.Carried carried) {
     Guest guest = carried.guest();
     GuestsEffect.StartBody start = GuestsEffect.StartBody.of(guest);
-    ProcessCommand.Ready ready = bodies.again(start, carried.body().pid());
+    ProcessCommand.Ready ready = bodies.again(start, carried.body());
     if (ready.failed() == null) {
       toBeAdopted++;
       Runnable adopted = () -> context.getSelf().tell(new Adopted());
@@ -319,8 +319,7 @@ final class HostActor {
       case GuestsEffect.Send send -> parts.post().send(send.to(), outgoing.asSent(send.message()));
       case GuestsEffect.ReportSoon soon -> reportSoon(soon.home());
       case GuestsEffect.StartBody start -> start(start);
-      case GuestsEffect.PauseBody pause ->
-          tell(pause.id(), pause.incarnation(), new ProcessCommand.Pause(isMoving(pause)));
+      case GuestsEffect.PauseBody pause -> tell(pause.id(), pause.incarnation(), pauseOf(pause));
       case GuestsEffect.SaveBody(var id, var incarnation) ->
           tell(id, incarnation, new ProcessCommand.Checkpoint());
       case GuestsEffect.RestBody(var id, var incarnation, var rests) ->
@@ -359,9 +358,10 @@ final class HostActor {
     }
   }
 
-  private boolean isMoving(GuestsEffect.PauseBody pause) {
+  private ProcessCommand.Pause pauseOf(GuestsEffect.PauseBody pause) {
     Guest guest = guests.guest(pause.id(), pause.incarnation());
-    return guest != null && guest.move() != null;
+    boolean isMoving = guest != null && guest.move() != null;
+    return new ProcessCommand.Pause(isMoving, isMoving ? guest.move().node() : null);
   }
 
   private boolean isLeft(Key key) {

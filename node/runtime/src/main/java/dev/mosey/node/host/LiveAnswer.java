@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
-/** What {@code mosd-live} says of the command that it runs; each is a line. */
+/** What {@code mosd-live} or {@code mosd-view} says of the command that it runs; each is a line. */
 sealed interface LiveAnswer {
   /** It runs, and can be packed. */
   record Up() implements LiveAnswer {}
@@ -38,6 +38,8 @@ sealed interface LiveAnswer {
       case "input" -> new Input();
       case "unable" -> new Unable(rest);
       case "refused" -> refused(rest);
+      case "directory" -> new NotStarted(RefusalCode.NO_DIRECTORY, "the job's directory: " + rest);
+      case "files" -> new NotStarted(RefusalCode.NOT_ABLE, "cannot use its home's files: " + rest);
       case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, rest);
       case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, rest);
       default -> new Unable("it was not understood: " + line);

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /**
  * Whether any program can be moved on this machine: {@code mosd-live} finds out by moving one.
@@ -55,7 +56,7 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
     if (!tools.starter().toFile().canExecute()) {
       return new LiveProbe("this installation was built without it", null);
     }
-    List<String> command = new ArrayList<>(tools.command());
+    List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
     command.add("-p");
     try {
       ProcessBuilder builder =

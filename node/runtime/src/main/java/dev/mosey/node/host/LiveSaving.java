@@ -1,15 +1,19 @@
 package dev.mosey.node.host;
 
+import dev.mosey.node.files.Resumption;
 import dev.mosey.node.keeper.BodyExit;
 import dev.mosey.node.keeper.BodyStream;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.files.ExportRules;
 import dev.mosey.program.worker.CheckpointPace;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -30,6 +35,9 @@ final class LiveSaving extends Saving {
 
   /** What has changed of it since an older image. */
   private static final Pattern CHANGED = Pattern.compile("changed");
+
+  /** Names an image's place in the undo log of the home: see {@code node/keeper/live/mount.c}. */
+  private static final String MARK = "mark";
 
   private static final long LEFT_BYTES_MIN = 1 << 20;
 
@@ -76,7 +84,6 @@ final class LiveSaving extends Saving {
   /** What runs it can write what has changed since an older image. */
   private boolean knowsChanges;
 
-  private final StringBuilder heard = new StringBuilder();
   private boolean runs;
   private boolean saved;
 
@@ -88,6 +95,9 @@ final class LiveSaving extends Saving {
 
   /** The next image may be restored after an update of the system's libraries. */
   private boolean isStored;
+
+  /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
+  private boolean carriesLocks;
 
   private int failuresInARow;
   private long keepSinceNanos;
@@ -120,15 +130,21 @@ final class LiveSaving extends Saving {
 
   @Override
   List<String> command(List<String> program) throws IOException {
-    heard.setLength(0);
     runs = saved = builds = false;
     knowsChanges = true;
-    List<String> command = new ArrayList<>(tools.command());
+    List<String> command = new ArrayList<>(tools.command(order::visible));
     DirectoryOrigin origin = order.spec().origin();
-    if (origin != null && order.spec().staging() == null) {
+    if (origin != null
+        && order.spec().staging() == null
+        && origin.path().equals(order.spec().cwd())) {
       command.add("-s");
     }
-    command.addAll(List.of("-t", travels.toString(), checkpoints.path().toString()));
+    if (order.files() != null) {
+      command.addAll(List.of("-m", order.files().mount().anyExport()));
+    }
+    command.addAll(
+        List.of(
+            "-t", order.visible(travels).toString(), order.visible(checkpoints.path()).toString()));
     command.addAll(program);
     return command;
   }
@@ -141,6 +157,16 @@ final class LiveSaving extends Saving {
   @Override
   void willBeStored() {
     isStored = true;
+  }
+
+  void willMoveTo(NodeName target) {
+    DirectoryOrigin origin = order.spec().origin();
+    carriesLocks =
+        target != null
+            && order.files() != null
+            && !target.equals(origin.node())
+            && !ExportRules.toMount(origin.exports(), origin.sharedWith().contains(target))
+                .isEmpty();
   }
 
   @Override
@@ -172,6 +198,32 @@ final class LiveSaving extends Saving {
       // It comes with the image.
       users().run(user(), () -> Trees.delete(travels));
       layBut(image);
+    }
+  }
+
+  @Override
+  BodyEvent.Refused prepareFiles(Blob image) throws IOException {
+    byte[] mark = image == null ? null : checkpoints.take(MARK);
+    if (image == null
+        || order.spec().exports() == null
+        || (mark == null && order.files() == null)) {
+      return null;
+    }
+    String id = mark == null ? image.sha256() : new String(mark, StandardCharsets.US_ASCII);
+    try {
+      String obstacle =
+          place
+              .rollback()
+              .apply(new Resumption(order.id(), order.incarnation(), id, mark != null))
+              .join()
+              .obstacle();
+      return obstacle == null
+          ? null
+          : new BodyEvent.Refused(
+              RefusalCode.IMAGE_STALE, "its files cannot be rolled back: " + obstacle);
+    } catch (CompletionException e) {
+      return new BodyEvent.Refused(
+          RefusalCode.FULL, "its home cannot prepare its files: " + Lines.of(e.getCause()));
     }
   }
 
@@ -208,7 +260,7 @@ final class LiveSaving extends Saving {
 
   /** Where what runs it finds an image. */
   private Path readable(Blob image) throws IOException {
-    return place.files().lend(user(), image.sha256());
+    return order.visible(place.files().lend(user(), image.sha256()));
   }
 
   @Override
@@ -220,6 +272,9 @@ final class LiveSaving extends Saving {
     saveSinceNanos = System.nanoTime();
     Blob older = whole;
     boolean builds = knowsChanges && older != null && older.bytes() >= OLDER_BYTES_MIN;
+    if (carriesLocks) {
+      order(running, "locks");
+    }
     pack(running, builds ? "save" + named(older) : "save", isStored);
     isStored = false;
     return true;
@@ -315,17 +370,6 @@ final class LiveSaving extends Saving {
     if (running.room(BodyStream.CONTROL) >= line.length) {
       running.write(BodyStream.CONTROL, line);
     }
-  }
-
-  /** The lines that are complete with these bytes. */
-  List<String> lines(byte[] bytes) {
-    heard.append(new String(bytes, StandardCharsets.UTF_8));
-    List<String> lines = new ArrayList<>();
-    for (int end = heard.indexOf("\n"); end >= 0; end = heard.indexOf("\n")) {
-      lines.add(heard.substring(0, end));
-      heard.delete(0, end + 1);
-    }
-    return lines;
   }
 
   /** It runs, and can be packed from now on. */

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -44,7 +45,9 @@ public record LiveTools(Path starter, Path guard, String criu, boolean forUsers)
   }
 
   /** The first words of a command line: what follows is the directory of images. */
-  List<String> command() {
-    return List.of(starter.toString(), "-c", criu, "-g", guard.toString());
+  List<String> command(UnaryOperator<Path> visible) {
+    String criuPath = criu.startsWith("/") ? visible.apply(Path.of(criu)).toString() : criu;
+    return List.of(
+        visible.apply(starter).toString(), "-c", criuPath, "-g", visible.apply(guard).toString());
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.node.host;
 
 import dev.mosey.policy.host.Guest;
+import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import java.util.List;
@@ -21,7 +22,12 @@ sealed interface ProcessCommand {
    *
    * @param forMove whether another host goes on at once, so that its home must have all output
    */
-  record Pause(boolean forMove) implements ProcessCommand {}
+  record Pause(boolean forMove, NodeName target) implements ProcessCommand {
+    /** Creates a pause without a known target. */
+    Pause(boolean forMove) {
+      this(forMove, null);
+    }
+  }
 
   /** Stand still where it is for the owner of this machine, or no longer. */
   record Rest(boolean rests) implements ProcessCommand {}

@@ -2,6 +2,9 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.cluster.Post;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.files.JobFiles;
+import dev.mosey.node.files.Resumption;
+import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.stream.Attachments;
@@ -29,7 +32,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -94,7 +96,9 @@ public final class ProcessHost {
    * @param carried what the daemon before this one has handed over, or null
    * @param others of which kinds the other nodes are; null among them of who does not say
    * @param users for whom it runs them
-   * @param directoryObstacle tells why this node may not run a job in its working directory
+   * @param jobFiles gives tasks the files of their submitters
+   * @param mounts the mounts of running tasks; null for a host without any
+   * @param rollback asks a task's home to roll its files back; null for a host without mounts
    */
   public record Parts(
       Post post,
@@ -115,7 +119,18 @@ public final class ProcessHost {
       HandedOver carried,
       Supplier<List<MachineKind>> others,
       Users users,
-      Function<JobSpec, CompletableFuture<Optional<String>>> directoryObstacle) {}
+      JobFiles jobFiles,
+      HostMounts mounts,
+      Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}
+
+  /** What the balancer must know about a guest's use of its home's files. */
+  public enum FileUse {
+    ORDINARY,
+    /** It mostly waits for them. */
+    WAITING,
+    /** It has returned to its home for that reason. */
+    RETURNED
+  }
 
   /** What a process host understands. */
   public sealed interface Command
@@ -289,6 +304,7 @@ public final class ProcessHost {
    * @param rssBytes resident memory
    * @param imageBytes size of its last image, or an estimate
    * @param dirtyBytes how much of that differs from the image before; all while it is not known
+   * @param files how it uses its home's files
    */
   public record GuestView(
       ProcessId id,
@@ -299,7 +315,8 @@ public final class ProcessHost {
       long cpuMillis,
       long rssBytes,
       long imageBytes,
-      long dirtyBytes) {
+      long dirtyBytes,
+      FileUse files) {
     /** One of which it is not known how much of its image changes. */
     public GuestView(
         ProcessId id,
@@ -319,7 +336,8 @@ public final class ProcessHost {
           cpuMillis,
           rssBytes,
           imageBytes,
-          imageBytes);
+          imageBytes,
+          FileUse.ORDINARY);
     }
 
     /**

@@ -87,6 +87,15 @@ class Saving {
     checkpoints.unpack(image);
   }
 
+  /**
+   * Prepares the files outside the image for the program to resume; blocks. After {@link #lay}.
+   *
+   * @return why the program must not resume, or null
+   */
+  BodyEvent.Refused prepareFiles(Blob image) throws IOException {
+    return null;
+  }
+
   /** What has come with its image for its client; or null. After {@link #lay}. */
   final LeftStreams streams() throws IOException {
     byte[] came = checkpoints.take(STREAMS);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 
 /** What others see of the guests. */
 final class Views {
@@ -18,13 +19,17 @@ final class Views {
 
   private Views() {}
 
-  static ProcessHost.Guests of(HostMachine guests, ImageChangeRate changes, boolean diskFull) {
+  static ProcessHost.Guests of(
+      HostMachine guests,
+      ImageChangeRate changes,
+      boolean diskFull,
+      Function<Guest, ProcessHost.FileUse> files) {
     List<ProcessHost.GuestView> views = new ArrayList<>();
     for (Guest guest : guests.all()) {
       boolean rests = guest.phase() == Guest.Phase.RUNNING && guests.rests(guest);
       Phase phase = rests ? Phase.RESTING : phase(guest.phase());
       if (guest.spec() != null && phase != null) {
-        views.add(view(guest, phase, changes));
+        views.add(view(guest, phase, changes, files.apply(guest)));
       }
     }
     guests.arrivals().forEach(arrival -> views.add(view(arrival)));
@@ -50,7 +55,8 @@ final class Views {
     };
   }
 
-  private static ProcessHost.GuestView view(Guest guest, Phase phase, ImageChangeRate changes) {
+  private static ProcessHost.GuestView view(
+      Guest guest, Phase phase, ImageChangeRate changes, ProcessHost.FileUse files) {
     long imageBytes = imageBytes(guest);
     return new ProcessHost.GuestView(
         guest.id(),
@@ -61,7 +67,8 @@ final class Views {
         guest.cpuMillis(),
         guest.rssBytes(),
         imageBytes,
-        Math.min(imageBytes, changes.bytes(guest.id())));
+        Math.min(imageBytes, changes.bytes(guest.id())),
+        files);
   }
 
   /** The last one's size, else what it arrived with, else what may have to be carried at most. */

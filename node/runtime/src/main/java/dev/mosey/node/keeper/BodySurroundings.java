@@ -32,8 +32,11 @@ public record BodySurroundings(Path directory, Map<String, String> environment) 
    * Those of the body below this program that carries a variable; empty when there is none.
    *
    * @param as whose it must be: anybody can set variables; null for whoever runs the keeper
+   * @param isOnMount whether it runs in a mount of its home's files, which the daemon must not
+   *     touch
    */
-  public static Optional<BodySurroundings> of(String variable, String value, Account as) {
+  public static Optional<BodySurroundings> of(
+      String variable, String value, Account as, boolean isOnMount) {
     ProcessTable table = ProcessTable.read();
     Set<Long> found = table.marked(variable, value);
     found.retainAll(table.withDescendants(Set.of(ProcessHandle.current().pid())).keySet());
@@ -42,10 +45,10 @@ public record BodySurroundings(Path directory, Map<String, String> environment) 
         .filter(pid -> as == null || as.user() == ProcessTable.user(pid))
         .sorted()
         .findFirst()
-        .flatMap(BodySurroundings::of);
+        .flatMap(pid -> of(pid, isOnMount));
   }
 
-  private static Optional<BodySurroundings> of(long pid) {
+  private static Optional<BodySurroundings> of(long pid, boolean isOnMount) {
     try {
       Path process = Path.of("/proc/" + pid);
       String all = Files.readString(process.resolve("environ"), StandardCharsets.ISO_8859_1);
@@ -57,7 +60,10 @@ public record BodySurroundings(Path directory, Map<String, String> environment) 
           environment.put(each.substring(0, equals), new String(bytes, StandardCharsets.UTF_8));
         }
       }
-      return Optional.of(new BodySurroundings(directory(process.resolve("cwd")), environment));
+      Path cwd = process.resolve("cwd");
+      return Optional.of(
+          new BodySurroundings(
+              isOnMount ? Files.readSymbolicLink(cwd) : directory(cwd), environment));
     } catch (IOException gone) {
       return Optional.empty();
     }

@@ -18,6 +18,7 @@ import dev.mosey.policy.place.Placement;
 import dev.mosey.policy.place.Room;
 import dev.mosey.policy.place.RoomWishes;
 import dev.mosey.policy.place.Standstill;
+import dev.mosey.policy.place.WarmHosts;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -59,6 +60,7 @@ final class JobPlacement {
   private long rounds;
   private long invitations;
   private long acceptedHere;
+  private final WarmHosts warm = new WarmHosts();
   private final GivenOfLate given = new GivenOfLate();
   private final RoomWishes wishes = new RoomWishes();
   private final NextInLine line = new NextInLine();
@@ -233,7 +235,8 @@ final class JobPlacement {
             settings.lookAhead(),
             random,
             wishes,
-            given.counts(nowMillis));
+            given.counts(nowMillis),
+            (spec, host) -> warm.isWarm(spec, host, nowMillis));
     blocked = matches.blocked();
     line.placed(open, matches.assignments());
     asked.add(matches.assignments(), nowMillis);
@@ -341,6 +344,7 @@ final class JobPlacement {
     if (head.now()) {
       given.add(host, assignment.size(), nowMillis);
     }
+    warm.add(head.spec(), host, nowMillis);
     credits.used(host, head.id(), head.spec(), assignment.size(), nowMillis);
     for (int i = 0; i < assignment.size(); i++) {
       placed++;

@@ -24,7 +24,6 @@ import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.DirectoryOrigin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -181,6 +181,8 @@ final class OutgoingMoves {
     guests.values().stream()
         .filter(guest -> guest.phase() == Phase.RESTING)
         .forEach(guest -> staying.put(guest.id(), Stay.because(StayReason.FOR_OWNER)));
+    guestsThatAre(ProcessHost.FileUse.RETURNED)
+        .forEach(id -> staying.putIfAbsent(id, Stay.because(StayReason.NEAR_FILES)));
     long automatic = moving.values().stream().filter(Moving::automatic).count();
     List<NodeState> peers = peers(states, now.boot());
     List<NodeState> willing =
@@ -196,7 +198,8 @@ final class OutgoingMoves {
             price(tunes),
             (int) Math.max(0, settings.movesUnderWay() - automatic),
             switches.stay(),
-            audit.caution());
+            audit.caution(),
+            guestsThatAre(ProcessHost.FileUse.WAITING));
     BalanceDecision decision = policy.decide(situation, random);
     staying.putAll(decision.stays());
     if (willing.size() < peers.size()) {
@@ -206,6 +209,13 @@ final class OutgoingMoves {
     }
     stays = staying;
     return decision.departures();
+  }
+
+  private Set<ProcessId> guestsThatAre(ProcessHost.FileUse use) {
+    return guests.values().stream()
+        .filter(guest -> guest.files() == use)
+        .map(GuestView::id)
+        .collect(Collectors.toSet());
   }
 
   /** A refused restore uses up one incarnation, and the start from the queue another. */
@@ -515,11 +525,9 @@ final class OutgoingMoves {
           .map(line -> MoveOutcome.refused(wish.id(), line))
           .orElse(null);
     }
-    DirectoryOrigin origin = guest.spec().origin();
-    DirectoryOrigin.Verdict excluded = origin == null ? null : origin.exclusionOf(wish.target());
+    String excluded = DirectoryRules.exclusion(guest.spec().origin(), wish.target());
     if (excluded != null) {
-      String obstacle = DirectoryRules.obstacle(excluded, origin);
-      return MoveOutcome.refused(wish.id(), wish.target() + ": " + obstacle);
+      return MoveOutcome.refused(wish.id(), wish.target() + ": " + excluded);
     }
     MachineKind needs = needs(guest, picture);
     MachineKind there = MachineKind.in(picture.has(wish.target()));

@@ -216,7 +216,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   }
 
   /** Opens a connection of its own to a node's stream server: see {@link Connections#open}. */
-  Connections.Duplex open(NodeName node, String line) throws IOException {
+  public Connections.Duplex open(NodeName node, String line) throws IOException {
     return connections.open(node, line);
   }
 

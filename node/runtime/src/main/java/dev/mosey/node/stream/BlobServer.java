@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.store.BlobStore;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.Closeable;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,6 +62,17 @@ public final class BlobServer implements AutoCloseable {
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
   private final Attachments attachments;
   private volatile boolean closed;
+  private volatile Service files;
+
+  /** Takes over a connection after its first line, until the connection ends. */
+  public interface Service {
+    /** Answers the line with {@code OK} or {@code NO}, and serves the peer. */
+    void serve(String line, InputStream in, OutputStream out, Closeable connection)
+        throws IOException, InterruptedException;
+  }
+
+  /** The first word of a request for a job's files. */
+  public static final String FILES = "FILES ";
 
   private BlobServer(
       Supplier<SSLContext> key, BlobStore blobs, StreamSettings settings, Attachments attachments) {
@@ -118,6 +130,11 @@ public final class BlobServer implements AutoCloseable {
     }
   }
 
+  /** Passes connections that begin with {@link #FILES} to a service. */
+  public void serveFiles(Service service) {
+    files = service;
+  }
+
   /** The attached programs of this node. */
   public Attachments attachments() {
     return attachments;
@@ -166,6 +183,11 @@ public final class BlobServer implements AutoCloseable {
         if (line.startsWith(AttachedStreams.COMMAND)) {
           socket.setSoTimeout(Connections.DUPLEX_SILENCE_MILLIS);
           AttachedStreams.serve(attachments, line, in, out);
+          return;
+        }
+        if (line.startsWith(FILES) && files != null) {
+          socket.setSoTimeout(Connections.DUPLEX_SILENCE_MILLIS);
+          files.serve(line, in, out, plain);
           return;
         }
         // Only while it is served: hundreds of hosts keep a connection that they may need again.

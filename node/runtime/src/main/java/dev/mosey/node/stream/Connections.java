@@ -23,7 +23,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /** Connections to blob servers; one that is done with a blob is used for the next. */
-final class Connections implements AutoCloseable {
+public final class Connections implements AutoCloseable {
   /** Several times the pause between two signs of life. */
   static final int DUPLEX_SILENCE_MILLIS = 30_000;
 
@@ -146,7 +146,7 @@ final class Connections implements AutoCloseable {
   }
 
   /** A connection in use for one purpose; whoever has it closes it. */
-  record Duplex(Socket socket, InputStream in, OutputStream out) implements AutoCloseable {
+  public record Duplex(Socket socket, InputStream in, OutputStream out) implements AutoCloseable {
     @Override
     public void close() throws IOException {
       socket.close();

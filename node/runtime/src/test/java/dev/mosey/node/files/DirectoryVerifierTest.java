@@ -6,6 +6,7 @@ import dev.mosey.node.files.DirectoryInspector.Evidence;
 import dev.mosey.node.files.DirectoryInspector.Finding;
 import dev.mosey.node.files.DirectoryInspector.Stamp;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryId;
 import dev.mosey.protocol.job.DirectoryOrigin;
@@ -97,8 +98,9 @@ class DirectoryVerifierTest {
     byte[] json =
         ("{\"user\":\"ann\",\"cwd\":\"" + onAlpha + "\"}").getBytes(StandardCharsets.UTF_8);
     DirectoryOrigin origin =
-        new DirectoryOrigin(ALPHA, onAlpha.toString(), id(), sharedWith, List.of());
-    return beta.obstacle(Json.parse(json, JobSpec.class).withOrigin(origin)).join();
+        new DirectoryOrigin(ALPHA, onAlpha.toString(), id(), sharedWith, List.of(), null, 0);
+    Verdict verdict = beta.verdict(Json.parse(json, JobSpec.class).withOrigin(origin)).join();
+    return Optional.ofNullable(DirectoryRules.obstacle(verdict, origin, null));
   }
 
   @Test

@@ -57,7 +57,12 @@ class ClusterQueriesTest {
     Books books = new Books(self, () -> command);
     Asking nobody = new Asking(null, null, Duration.ZERO);
     Api api = new Api();
-    new JobsApi(nobody, books, everywhere, new SumsApi(books, everywhere, federation))
+    new JobsApi(
+            nobody,
+            books,
+            everywhere,
+            new SumsApi(books, everywhere, federation),
+            new WhyFiles(everywhere, null))
         .register(api);
     return api;
   }

@@ -53,7 +53,7 @@ class SubmitApiTest {
             new JobNumbers(BETA, List::of, null),
             new ClusterQueries(BETA, this::cluster, federation, null),
             null,
-            new SubmitDirectoryCheck(null, null, Users.ONE, FilesMode.SHARED, false),
+            new SubmitDirectoryCheck(null, null, null, Users.ONE, FilesMode.SHARED, false),
             InstantSource.fixed(Instant.EPOCH),
             Runnable::run)
         .register(beta);

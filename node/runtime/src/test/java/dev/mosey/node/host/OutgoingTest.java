@@ -2,13 +2,12 @@ package dev.mosey.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.files.JobFiles;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class OutgoingTest {
@@ -34,7 +33,9 @@ class OutgoingTest {
             null,
             null,
             null,
-            spec -> CompletableFuture.completedFuture(Optional.empty()));
+            JobFiles.LOCAL,
+            null,
+            null);
     Report report = new Report(new HostId(NodeName.of("beta"), 1), 1, null, List.of());
     WireMessage sent = new Outgoing(parts, (id, incarnation) -> false).asSent(report);
     assertThat(sent).isEqualTo(report.from("this one"));

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.cluster.Post;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperSettings;
 import dev.mosey.node.keeper.Keepers;
@@ -106,7 +107,9 @@ final class ProcessFixture implements AutoCloseable {
             null,
             List::of,
             users,
-            spec -> CompletableFuture.completedFuture(Optional.empty()));
+            JobFiles.LOCAL,
+            null,
+            null);
     this.bodies = new BodyFactory(parts, () -> {});
     this.heart = Thread.ofVirtual().start(this::beat);
   }
@@ -194,7 +197,8 @@ final class ProcessFixture implements AutoCloseable {
     HandedOver.Carried carried =
         new HandedOver.Carried(guest, kept, OutputEnds.NONE, List.of(), null);
     process =
-        kit.spawn(GuestProcess.adopted(shared(), start, carried, bodies.make(start), () -> {}));
+        kit.spawn(
+            GuestProcess.adopted(shared(), start, carried, bodies.make(start, null), () -> {}));
   }
 
   /** The next input of this kind; others before it are passed over, except failures. */

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.cluster.Post;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
@@ -29,7 +30,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -95,7 +95,9 @@ final class TwoHosts implements AutoCloseable {
                 null,
                 List::of,
                 Users.ONE,
-                spec -> CompletableFuture.completedFuture(Optional.empty()))));
+                JobFiles.LOCAL,
+                null,
+                null)));
   }
 
   private BlobSource source(NodeName node) {

@@ -134,7 +134,7 @@ class WorkDirectoryTest {
     Files.writeString(work.resolve("out"), "made before");
     bench.adopt(
         HostSpecs.staged(null, List.of("out"), "echo again >out"),
-        new HandedOver.Kept(0, 0, 7, Exit.code(4), true, 0, 0, 0));
+        new HandedOver.Kept(0, 0, 7, Exit.code(4), true, 0, 0, 0, null));
     BodyEnded ended = bench.await(BodyEnded.class);
     assertThat(ended.exit()).isEqualTo(Exit.code(4));
     assertThat(files(ended.files())).containsExactly("out=made before");

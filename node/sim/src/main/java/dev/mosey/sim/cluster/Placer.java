@@ -76,7 +76,15 @@ final class Placer {
         rooms.stream().filter(room -> room.kept() != null || room.slots() > 0).toList();
     Placement.Matches matches =
         Placement.match(
-            nodes.policy(), home.name, heads, open, LOOK_AHEAD, random, home.wishes, Map.of());
+            nodes.policy(),
+            home.name,
+            heads,
+            open,
+            LOOK_AHEAD,
+            random,
+            home.wishes,
+            Map.of(),
+            (_, _) -> false);
     int before = declined.size();
     for (Assignment assignment : matches.assignments()) {
       NodeName host = assignment.host().node();

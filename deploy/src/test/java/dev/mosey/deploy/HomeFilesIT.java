@@ -1,0 +1,295 @@
+package dev.mosey.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.deploy.Installation.Said;
+import dev.mosey.machines.SeparateMachines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Jobs see the submitter's files on machines that share nothing. */
+@ResourceLock(TestMachines.SHARED)
+class HomeFilesIT {
+  /** Changes its files in every way between two gates, and prints what it then finds. */
+  private static final String CHANGE_EVERYTHING =
+      """
+      import mmap, os, sqlite3, time
+      def gate(name):
+          open(f"/tmp/at-{os.environ['MOSEY_ID']}-{name}", "w").close()
+          while not os.path.exists(name): time.sleep(0.05)
+      db = sqlite3.connect("db", isolation_level=None)
+      db.execute("create table t(x)")
+      for name in "mapped", "header", "rewritten", "consumed", "replaced":
+          open(name, "w").write("0")
+      mapped = mmap.mmap(os.open("mapped", os.O_RDWR), 1)
+      header = os.open("header", os.O_RDWR)
+      gate("checkpointed")
+      mapped[0] += 1
+      mapped.flush()
+      os.pwrite(header, b"%d" % (int(os.pread(header, 1, 0)) + 1), 0)
+      count = int(open("rewritten").read()) + 1
+      open("rewritten", "w").write(str(count))
+      open("next", "w").write(str(int(open("replaced").read()) + 1))
+      os.rename("next", "replaced")
+      os.unlink("consumed")
+      os.mkdir("made")
+      open("made/log", "a").write("1")
+      db.execute("insert into t values (1)")
+      gate("lost")
+      names = "mapped", "header", "rewritten", "replaced", "made/log"
+      rows, = db.execute("select count(*) from t").fetchone()
+      print(*(open(name).read() for name in names), rows)
+      """;
+
+  private static TestMachines mosey;
+  private static int projects;
+
+  private String project;
+
+  @BeforeAll
+  static void giveEveryMachineItsOwnFiles() {
+    mosey = TestMachines.shared();
+    for (String machine : TestMachines.NODES) {
+      mosey.on(machine, "mkdir .ssh; hostname | tee .ssh/key >machine").ok();
+    }
+  }
+
+  @BeforeEach
+  void createProjectOnAlpha() {
+    project = "project " + ++projects;
+    mosey.on("alpha", "mkdir '" + project + "'").ok();
+  }
+
+  private Said inProject(String script) {
+    return mosey.on("alpha", "cd '" + project + "' && " + script);
+  }
+
+  private Path file(String name) {
+    return mosey.inHome("alpha", project + "/" + name);
+  }
+
+  private void awaitFile(String name) {
+    mosey.await(name, () -> Files.exists(file(name)), exists -> exists);
+  }
+
+  @Test
+  void anArrayRunsOnEveryMachineAmongTheSubmittersFiles() throws IOException {
+    Files.writeString(
+        file("task.sh"),
+        "cat ~/machine >/dev/shm/$$; mv /dev/shm/$$ ../result-$MOSEY_TASK\n"
+            + Installation.untilHostsHaveOne(3));
+    Said submitted =
+        inProject("mkdir hosts; cd hosts; mosq submit --wait -a 1-24 -- sh ../task.sh").ok();
+
+    assertThat(submitted.err()).isEmpty();
+    assertThat(file("hosts").toFile().list()).hasSize(3);
+    assertThat(inProject("cat result-*").out()).isEqualTo("pc-alpha\n".repeat(24));
+    assertThat(mosey.inHome("beta", project)).doesNotExist();
+    assertThat(inProject("mosq show last").out()).containsPattern("exports +/home/user\n");
+    assertThat(inProject("mosrun -r alpha stat -f -c %T .").line()).doesNotContain("fuse");
+  }
+
+  @Test
+  void scriptsInputNestedSubmitsAndPythonFunctionsUseTheMount() throws IOException {
+    Files.writeString(file("job.sh"), "#!/bin/sh\nhostname; cat - ~/machine\n");
+    assertThat(
+            inProject("echo in >in; mosq submit --follow --on beta --stdin in --script job.sh")
+                .ok()
+                .out())
+        .isEqualTo("pc-beta\nin\npc-alpha\n");
+    assertThat(inProject("mosrun -r gamma mosq submit --follow -- cat in").ok().out())
+        .isEqualTo("in\n");
+    assertThat(inProject("mosrun -r beta ./missing").status()).isEqualTo(127);
+    String program =
+        """
+        import mosey, socket
+        with mosey.Executor(on=["gamma"]) as pool:
+            print(*pool.submit(lambda: (socket.gethostname(), open("in").read().strip())).result())
+        """;
+    String python = "PYTHONPATH=" + SeparateMachines.DISTRIBUTION + "/share/python python3 -c '";
+    assertThat(inProject(python + program + "'").ok().line()).isEqualTo("pc-gamma in");
+  }
+
+  @Test
+  void credentialsStayOnTheHomeUnlessTheJobNamesThem() {
+    assertThat(inProject("mosrun -r beta cat ~/.ssh/key").ok().line()).isEqualTo("pc-beta");
+    assertThat(inProject("mosrun -r beta --files ~/.ssh cat ~/.ssh/key").ok().line())
+        .isEqualTo("pc-alpha");
+    assertThat(
+            inProject(
+                    "echo x >~/.netrc; mosq submit --wait --on beta -- cat ~/.netrc; mosq show"
+                        + " last")
+                .out())
+        .contains("it looked for /home/user/.netrc, which is exported only if --files names it");
+  }
+
+  @Test
+  void otherDirectoriesAreExportedOnRequest() {
+    String data = "/var/tmp/only/on/alpha";
+    inProject("mkdir -p %s; hostname >%1$s/input".formatted(data)).ok();
+    assertThat(inProject("mosrun -r beta cat " + data + "/input").status()).isOne();
+    for (String way :
+        List.of("mosrun --files %s", "cd %s; mosrun --files .", "cd /; MOSEY_FILES=%s mosrun")) {
+      assertThat(inProject(way.formatted(data) + " -r beta cat " + data + "/input").ok().line())
+          .isEqualTo("pc-alpha");
+    }
+    assertThat(inProject("mosrun --files /etc true").err())
+        .contains("/etc belongs to the operating system");
+    assertThat(inProject("mosrun --files nowhere true").err())
+        .contains("there is no directory 'nowhere'");
+    assertThat(inProject("mosrun --files local --files . true").err())
+        .contains("cannot be combined");
+  }
+
+  @Test
+  void aLiveJobMigratesWithItsProgramItsOpenFilesAndItsMappings() throws IOException {
+    Files.writeString(
+        file("count.py"),
+        """
+        import mmap, os, time
+        log = open("log", "w", buffering=1)
+        open("mapped", "wb").write(bytes(8))
+        count = memoryview(mmap.mmap(os.open("mapped", os.O_RDWR), 8)).cast("q")
+        while not os.path.exists("stop"):
+            count[0] += 1
+            print(count[0], file=log)
+            time.sleep(0.02)
+        print(count[0])
+        """);
+    String id =
+        inProject(
+                "cp /usr/bin/python3 .; echo in >in; mosq submit --move live --lock --stdin in --"
+                    + " ./python3 count.py")
+            .ok()
+            .line();
+    awaitFile("mapped");
+    for (String target : List.of("alpha", "beta", "gamma", "alpha", "gamma")) {
+      if (!mosey.host(id).equals(target)) {
+        mosey.run("migrate", id, target).ok();
+      }
+    }
+    assertThat(inProject("mosq exec " + id + " -- sh -c 'hostname; ls log'").ok().out())
+        .isEqualTo("pc-gamma\nlog\n");
+    assertThat(mosey.run("mosq", "why", id).out()).contains("uses files from alpha");
+    Files.createFile(file("stop"));
+    mosey.run("mosq", "wait", id).ok();
+
+    int count = Integer.parseInt(mosey.run("mosq", "logs", id).line());
+    assertThat(file("log")).hasContent(Installation.numbers(count));
+    assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
+  }
+
+  @Test
+  void locksAreNeverFreeDuringMigrationsAndRestartsOfBothDaemons() throws IOException {
+    Files.writeString(
+        file("hold.py"),
+        """
+        import fcntl, os, struct, time
+        whole, ranges, described = (open(name, "w+") for name in ("whole", "ranges", "described"))
+        fcntl.flock(whole, fcntl.LOCK_EX)
+        fcntl.lockf(ranges, fcntl.LOCK_EX, 10, 0)
+        fcntl.lockf(ranges, fcntl.LOCK_SH, 10, 20)
+        fcntl.fcntl(described, fcntl.F_OFD_SETLK, struct.pack("hhqqi", fcntl.F_WRLCK, 0, 0, 0, 0))
+        open("held", "w").close()
+        while not os.path.exists("stop"): time.sleep(0.1)
+        for each in whole, ranges, described: each.write("done"); each.flush()
+        fcntl.flock(whole, fcntl.LOCK_UN)
+        fcntl.lockf(ranges, fcntl.LOCK_UN, 10, 0)
+        described.close()
+        while not os.path.exists("exit"): time.sleep(0.1)
+        """);
+    mosey.run("mosctl", "block", "alpha").ok();
+    String id =
+        inProject("mosq submit --move live --lease 2m --lock -- python3 hold.py").ok().line();
+    try {
+      awaitFile("held");
+    } finally {
+      mosey.run("mosctl", "noblock", "alpha").ok();
+    }
+    String range = "lockf(f, LOCK_EX, 1, 5)";
+    List<Process> waiters =
+        List.of(
+            waiter("whole", "flock(f, LOCK_EX)"),
+            waiter("ranges", range),
+            waiter("described", range));
+    for (int move = 0; move < 2; move++) {
+      mosey.run("migrate", id, mosey.host(id).equals("beta") ? "gamma" : "beta").ok();
+    }
+    assertThat(mosey.run("migrate", id, "alpha").err())
+        .contains("holds a lock on /home/user/" + project);
+    for (String machine : List.of("alpha", mosey.host(id))) {
+      mosey.restart(machine);
+    }
+    Files.createFile(file("stop"));
+    for (Process waiter : waiters) {
+      assertThat(waiter.getInputStream()).hasContent("done");
+    }
+    Files.createFile(file("exit"));
+    mosey.run("mosq", "wait", id).ok();
+    assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
+  }
+
+  /** Starts a program on the home that prints a file as soon as it gets a lock on it. */
+  private Process waiter(String name, String lock) throws IOException {
+    String program =
+        "from fcntl import *; f = open('%s', 'r+'); %s; print(f.read())"
+            .formatted(file(name), lock);
+    return new ProcessBuilder("python3", "-c", program).redirectErrorStream(true).start();
+  }
+
+  @Test
+  void afterTheLossOfAHostFilesAreRolledBackUnlessAnotherProgramHasChangedThem()
+      throws IOException {
+    Files.writeString(file("change.py"), CHANGE_EVERYTHING);
+    String submit = "mosq submit --move live -A 1h --lease 4s --lock --on beta,gamma -- ";
+    mosey.run("mosctl", "block", "gamma").ok();
+    String alone = inProject(submit + "python3 change.py").ok().line();
+    String shared =
+        "echo start >>both; touch /tmp/at-$MOSEY_ID-checkpointed; until [ -e checkpointed ]; do"
+            + " sleep 0.1; done; echo mine >>both; touch /tmp/at-$MOSEY_ID-lost; until [ -e lost ];"
+            + " do sleep 0.1; done";
+    String accompanied = inProject(submit + "sh -c '" + shared + "'").ok().line();
+    for (String id : List.of(alone, accompanied)) {
+      awaitGate(id, "checkpointed");
+      mosey.run("migrate", id, "checkpoint").ok();
+      mosey.await(
+          "a checkpoint", () -> mosey.json("mosq", "show", id), job -> job.has("checkpoint"));
+    }
+    mosey.run("mosctl", "noblock", "gamma").ok();
+    Files.createFile(file("checkpointed"));
+    awaitGate(alone, "lost");
+    awaitGate(accompanied, "lost");
+    mosey.powerOff("beta");
+    try {
+      inProject("echo other >>both; touch lost; mosq wait " + alone + " " + accompanied).ok();
+    } finally {
+      mosey.powerOn("beta");
+    }
+
+    assertThat(mosey.run("mosq", "logs", alone).line()).isEqualTo("1 1 1 1 1 1");
+    assertThat(mosey.run("mosq", "show", alone).out()).contains("resumed from its checkpoint");
+    assertThat(file("both")).hasContent("start\nmine\nother\nstart\nmine\n");
+    assertThat(mosey.run("mosq", "show", accompanied).out().replaceAll("\\s+", " "))
+        .contains(
+            "restarted from the beginning",
+            "another program has also changed /home/user/" + project + "/both");
+    Path logs = mosey.inHome("alpha", ".local/state/mosey/alpha/undo-1");
+    mosey.await(
+        "the undo logs to be deleted",
+        () -> List.of(logs.toFile().list()),
+        left -> !left.contains(alone));
+  }
+
+  private static void awaitGate(String id, String name) {
+    mosey.await(
+        name,
+        () -> mosey.on("beta", "test -e /tmp/at-" + id + "-" + name).status(),
+        status -> status == 0);
+  }
+}

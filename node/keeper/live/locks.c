@@ -1,0 +1,76 @@
+/*
+ * Migrates the locks that a job holds through the mount of its home's files. The home keeps them between the two hosts.
+ *
+ * The kernel names a lock's owner to the mount with a secret hash of the process or of the open file description, and
+ * both are new after a restore. So each owner tells the mount who it is, by testing a lock at an offset that no program
+ * uses. The offset encodes the process, the descriptor and the kind of owner, which are the same on every host.
+ */
+#define _GNU_SOURCE
+#include "live.h"
+#include "remote.h"
+#include "snapshot.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+enum owner { DESCRIPTION, PROCESS };
+
+static const char NOT_CARRIED[] = "the job's file locks cannot be handed over";
+
+static struct flock introduction(pid_t pid, int fd, enum owner owner) {
+  return (struct flock){.l_type = F_WRLCK, .l_start = (1ll << 62) + ((int64_t)pid << 32) + ((int64_t)fd << 1) + owner, .l_len = 1};
+}
+
+/* Returns 1 if the job has any lock on the file, 0 if not, and -1 on failure. */
+static int introduce_description(pid_t pid, int fd) {
+  struct flock lock = introduction(pid, fd, DESCRIPTION);
+  int borrowed = borrow_descriptor(pid, fd);
+  int result = borrowed < 0 ? -1 : fcntl(borrowed, F_OFD_GETLK, &lock);
+  if (borrowed >= 0) close(borrowed);
+  return result < 0 ? -1 : lock.l_type != F_UNLCK;
+}
+
+static bool introduce_process(pid_t pid, int fd) {
+  struct flock lock = introduction(pid, fd, PROCESS);
+  struct remote remote;
+  if (!remote_begin(&remote, pid)) return false;
+  long argument = remote_argument(&remote, &lock, sizeof lock);
+  bool is_done = argument && REMOTE_CALL(&remote, SYS_fcntl, fd, F_GETLK, argument) == 0;
+  remote_end(&remote);
+  return is_done;
+}
+
+const char *locks_park(const char *export, const char *image, const struct snapshot *snapshot) {
+  struct stat root;
+  FILE *notes = NULL;
+  bool is_done = stat(export, &root) == 0;
+  EACH(descriptor, snapshot->descriptors) {
+    if (!is_done || descriptor->file.st_dev != root.st_dev || !S_ISREG(descriptor->file.st_mode) || (descriptor->flags & O_PATH)) continue;
+    int is_locked = introduce_description(descriptor->pid, descriptor->fd);
+    if (is_locked == 0) continue;
+    if (!notes) notes = fopen(format("%s/locks", image), "we");
+    is_done = is_locked > 0 && notes && introduce_process(descriptor->pid, descriptor->fd);
+    if (is_done) fprintf(notes, "%d %d\n", descriptor->pid, descriptor->fd);
+  }
+  if (notes && fclose(notes) != 0) is_done = false;
+  return is_done ? mount_command(export, "parked") : NOT_CARRIED;
+}
+
+const char *locks_check_host(const struct wish *wish) {
+  bool has_locks = access(format("%s/locks", wish->source), F_OK) == 0;
+  return has_locks && !wish->export ? "the job holds file locks, which it can keep only on a node that mounts its files" : NULL;
+}
+
+const char *locks_adopt(const struct wish *wish, bool *is_stale) {
+  FILE *notes = fopen(format("%s/locks", wish->source), "re");
+  if (!notes) return NULL;
+  int pid, fd;
+  const char *why = mount_command(wish->export, "adopt");
+  while (!why && fscanf(notes, "%d %d", &pid, &fd) == 2)
+    if (introduce_description(pid, fd) < 0 || !introduce_process(pid, fd)) why = NOT_CARRIED;
+  fclose(notes);
+  if (why) return why;
+  why = mount_command(wish->export, "adopted");
+  *is_stale = why;
+  return why;
+}

@@ -1,0 +1,102 @@
+package dev.mosey.policy.files;
+
+import dev.mosey.protocol.job.Exports;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Decides what a job exports, and which hosts mount it. */
+public final class ExportRules {
+  /** The most directories that one job can name. */
+  public static final int NAMED_MAX = 16;
+
+  /** A task always sees the host's own. */
+  private static final List<String> SYSTEM_TREES =
+      List.of("/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/sbin", "/sys");
+
+  /** Directories below these may be exported, but covering all of one would break the host. */
+  private static final Set<String> SYSTEM_DIRECTORIES =
+      Set.of("/", "/run", "/tmp", "/usr", "/usr/bin", "/usr/lib", "/var", "/var/lib", "/var/tmp");
+
+  /**
+   * What a node says about its ability to mount the files of others.
+   *
+   * @param protocol the version of its file protocol
+   * @param obstacle why it cannot mount anything, with the fix if one is known; or null
+   */
+  public record Ability(int protocol, Exports.Platform platform, String obstacle) {}
+
+  private ExportRules() {}
+
+  /** Returns whether a directory belongs to the operating system, and so is never exported. */
+  public static boolean isSystemDirectory(String path) {
+    return SYSTEM_DIRECTORIES.contains(path) || isWithinAny(path, SYSTEM_TREES);
+  }
+
+  /** Returns whether a path is one of the directories or lies below one. */
+  public static boolean isWithinAny(String path, List<String> directories) {
+    return directories.stream().anyMatch(directory -> ExportScope.isWithin(path, directory));
+  }
+
+  /**
+   * Returns the absolute paths that stay on the home.
+   *
+   * @param setting absolute paths, and paths relative to the home directory
+   */
+  public static List<String> hidden(
+      List<String> setting, List<String> revealed, List<String> homes) {
+    return setting.stream()
+        .flatMap(
+            path ->
+                path.startsWith("/")
+                    ? Stream.of(path)
+                    : homes.stream().map(home -> home + "/" + path))
+        .filter(path -> !revealed.contains(path))
+        .distinct()
+        .toList();
+  }
+
+  /** Returns the directories that a host must mount. A shared directory needs no mount. */
+  public static List<String> toMount(Exports exports, boolean sharesDirectory) {
+    if (exports == null) {
+      return List.of();
+    }
+    return sharesDirectory ? exports.namedDirectories() : exports.directories();
+  }
+
+  /**
+   * Returns why a host cannot mount the exports, or null if it can.
+   *
+   * @param host null for a node of a version without this feature
+   * @param protocol the home's version of the file protocol
+   */
+  public static String obstacle(Exports exports, Ability host, int protocol, boolean isPartner) {
+    if (host == null || host.protocol() != protocol) {
+      return "it runs another version of Mosey; upgrade both nodes";
+    }
+    if (isPartner && !exports.toPartners()) {
+      return "it belongs to a partner cluster; mosd.files.export-to-partners = on allows that";
+    }
+    if (host.obstacle() != null) {
+      return host.obstacle();
+    }
+    Exports.Platform needed = exports.platform();
+    Exports.Platform offered = host.platform();
+    if (!needed.architecture().equals(offered.architecture())) {
+      return "its CPU is " + offered.architecture() + ", not " + needed.architecture();
+    }
+    if (needed.glibc() != null && isOlder(offered.glibc(), needed.glibc())) {
+      return "its C library is older than glibc " + needed.glibc() + "; upgrade its distribution";
+    }
+    return null;
+  }
+
+  private static boolean isOlder(String version, String other) {
+    return version == null || Arrays.compare(numbers(version), numbers(other)) < 0;
+  }
+
+  private static int[] numbers(String version) {
+    return Arrays.stream(version.split("\\.")).mapToInt(Integer::parseInt).toArray();
+  }
+}

@@ -1,0 +1,22 @@
+package dev.mosey.node.files;
+
+import dev.mosey.node.files.daemon.HostMount;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.concurrent.CompletableFuture;
+
+/** Gives a host's tasks the files of their submitters, or says why it cannot. */
+public interface JobFiles {
+  /** For a host on which every directory counts as the submitter's. */
+  JobFiles LOCAL = spec -> CompletableFuture.completedFuture(new Access(null, null));
+
+  /**
+   * How a job reaches its files on this node.
+   *
+   * @param obstacle why the job cannot run here, or null
+   * @param mount null if the job needs none
+   */
+  record Access(String obstacle, HostMount mount) {}
+
+  /** Checks the job's directory, and mounts its exports if it needs them. Never fails. */
+  CompletableFuture<Access> prepare(JobSpec spec);
+}

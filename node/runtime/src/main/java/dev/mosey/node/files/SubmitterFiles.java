@@ -1,0 +1,77 @@
+package dev.mosey.node.files;
+
+import dev.mosey.node.files.daemon.FileService;
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.policy.files.DirectoryRules;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.policy.partner.Partners;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.DirectoryOrigin.Verdict;
+import dev.mosey.protocol.job.JobSpec;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** Uses a job's directory where this node shares it, and otherwise mounts the job's exports. */
+public final class SubmitterFiles implements JobFiles {
+  private final NodeName self;
+  private final DirectoryVerifier verifier;
+  private final FileService service;
+  private final Supplier<CompletableFuture<Partners>> partners;
+  private final Executor blocking;
+
+  /** Creates the access of one host. */
+  public SubmitterFiles(
+      NodeName self,
+      DirectoryVerifier verifier,
+      FileService service,
+      Supplier<CompletableFuture<Partners>> partners,
+      Executor blocking) {
+    this.self = self;
+    this.verifier = verifier;
+    this.service = service;
+    this.partners = partners;
+    this.blocking = blocking;
+  }
+
+  @Override
+  public CompletableFuture<Access> prepare(JobSpec spec) {
+    DirectoryOrigin origin = spec.origin();
+    if (origin == null || origin.node().equals(self)) {
+      return LOCAL.prepare(spec);
+    }
+    return verifier
+        .verdict(spec)
+        .thenCompose(
+            verdict ->
+                ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
+                    ? refuse(DirectoryRules.obstacle(verdict, origin, null))
+                    : partners.get().thenComposeAsync(all -> mount(spec, verdict, all), blocking))
+        .exceptionally(
+            failure -> {
+              Throwable cause =
+                  failure instanceof CompletionException ? failure.getCause() : failure;
+              return new Access(DirectoryRules.cannotMount(origin, cause.getMessage()), null);
+            });
+  }
+
+  private CompletableFuture<Access> mount(JobSpec spec, Verdict verdict, Partners all) {
+    DirectoryOrigin origin = spec.origin();
+    boolean isPartner = !all.cluster(self).equals(all.cluster(origin.node()));
+    String cannotMount =
+        ExportRules.obstacle(origin.exports(), service.ability(), Op.PROTOCOL_VERSION, isPartner);
+    String obstacle = DirectoryRules.obstacle(verdict, origin, cannotMount);
+    return obstacle != null
+        ? refuse(obstacle)
+        : service
+            .mounts()
+            .acquire(spec, verdict == Verdict.SAME)
+            .thenApply(mount -> new Access(null, mount));
+  }
+
+  private static CompletableFuture<Access> refuse(String obstacle) {
+    return CompletableFuture.completedFuture(new Access(obstacle, null));
+  }
+}

@@ -1,0 +1,88 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.protocol.id.NodeName;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** Wires a node's exports and mounts to the socket of their helpers. */
+public final class FileService implements AutoCloseable {
+  private final HelperSocket socket;
+  private final MountProbe probe;
+  private final ExportPlanner planner;
+  private final HomeExports exports;
+  private final HostMounts mounts;
+
+  /**
+   * Starts no process yet.
+   *
+   * @param directory holds the socket; in a shared cluster every user must be able to enter it
+   * @param ownDirectories the node's key and data, which are hidden like credentials
+   */
+  public FileService(
+      NodeName self,
+      FilesSettings settings,
+      Users users,
+      Path directory,
+      List<Path> ownDirectories,
+      HostMounts.Streams streams,
+      Executor blocking) {
+    boolean isShared = users != Users.ONE;
+    socket = new HelperSocket(directory, isShared, this::serve);
+    probe = new MountProbe(settings.mount(), isShared);
+    planner = new ExportPlanner(users, settings, ownDirectories, probe);
+    exports =
+        new HomeExports(
+            socket,
+            users,
+            settings,
+            planner,
+            new UndoDirectories(directory, users, blocking),
+            blocking);
+    mounts = new HostMounts(self, socket, users, settings, streams, blocking);
+    socket.resume();
+  }
+
+  private void serve(Control hello, Frame fields, HelperConnection connection)
+      throws IOException, InterruptedException {
+    switch (hello) {
+      case MOUNT_HELLO -> mounts.serveControl(fields, connection);
+      case MOUNT_DATA -> mounts.serveData(fields, connection);
+      case SERVER_HELLO -> exports.serveControl(fields, connection);
+      case SERVER_DATA -> exports.serveData(fields, connection);
+      default -> throw new IOException("unexpected hello " + hello);
+    }
+  }
+
+  /** Returns whether this node can mount the files of others; may block briefly. */
+  public ExportRules.Ability ability() {
+    return probe.ability();
+  }
+
+  /** Returns what decides the exports of jobs that are submitted here. */
+  public ExportPlanner planner() {
+    return planner;
+  }
+
+  /** Returns the home's side. */
+  public HomeExports exports() {
+    return exports;
+  }
+
+  /** Returns the host's side. */
+  public HostMounts mounts() {
+    return mounts;
+  }
+
+  /** Helpers that serve running tasks stay for the next daemon. */
+  @Override
+  public void close() {
+    socket.close();
+    exports.close();
+  }
+}

@@ -1,0 +1,152 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Users;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import jdk.net.ExtendedSocketOptions;
+
+/** The daemon's end of a connection from a helper. In a shared cluster any user can open one. */
+final class HelperConnection implements AutoCloseable {
+  private static final int RELAY_BYTES = 256 << 10;
+
+  private final SocketChannel channel;
+  private final ExecutorService writer =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("files-control").factory());
+
+  HelperConnection(SocketChannel channel) {
+    this.channel = channel;
+  }
+
+  /** Returns whether the peer runs as this user. A null account stands for the daemon's user. */
+  boolean isFrom(Account account) throws IOException {
+    UserPrincipal expected =
+        account == null
+            ? Files.getOwner(Path.of("/proc/self"))
+            : FileSystems.getDefault()
+                .getUserPrincipalLookupService()
+                .lookupPrincipalByName(Integer.toUnsignedString(account.user()));
+    return expected.equals(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
+  }
+
+  /** Reads the next frame, and not a byte more. */
+  Frame read() throws IOException {
+    int length = fill(ByteBuffer.allocate(Frame.HEADER_BYTES)).getInt(0);
+    return new Frame(fill(ByteBuffer.allocate(checked(length))).array());
+  }
+
+  private static int checked(int length) throws IOException {
+    if (length < 0 || length > Frame.BYTES_MAX) {
+      throw new IOException("invalid frame length " + length);
+    }
+    return length;
+  }
+
+  private ByteBuffer fill(ByteBuffer buffer) throws IOException {
+    while (buffer.hasRemaining()) {
+      if (channel.read(buffer) < 0) {
+        throw new EOFException("the helper has closed the connection");
+      }
+    }
+    return buffer;
+  }
+
+  /** Sends a frame in the background, after the earlier ones. A failure closes the connection. */
+  void send(Frame frame) {
+    ByteBuffer bytes = ByteBuffer.allocate(Frame.HEADER_BYTES + frame.size());
+    bytes.putInt(frame.size()).putLong(0).put(frame.written()).flip();
+    writer.execute(
+        () -> {
+          try {
+            write(bytes);
+          } catch (IOException gone) {
+            close();
+          }
+        });
+  }
+
+  /** Closes the connection after the frames that were sent so far. */
+  void closeAfterSending() {
+    writer.execute(this::close);
+  }
+
+  private void write(ByteBuffer bytes) throws IOException {
+    while (bytes.hasRemaining()) {
+      channel.write(bytes);
+    }
+  }
+
+  /**
+   * Copies between the helper and another node until either side closes. Platform threads do the
+   * work, because waking a virtual thread adds to every round trip.
+   */
+  void relay(InputStream from, OutputStream to, Closeable remote) throws InterruptedException {
+    List<Thread> threads =
+        List.of(
+            pump("files-in", () -> copyFrames(new DataInputStream(from)), remote),
+            pump("files-out", () -> copyBytes(to), remote));
+    for (Thread thread : threads) {
+      thread.join();
+    }
+  }
+
+  private Thread pump(String name, Users.Deed copy, Closeable remote) {
+    return Thread.ofPlatform()
+        .daemon()
+        .name(name)
+        .start(
+            () -> {
+              try (remote) {
+                copy.done();
+              } catch (IOException closed) {
+                // The mount connects again and continues after the last frame that arrived.
+              } finally {
+                close();
+              }
+            });
+  }
+
+  /** TLS delivers 16 KiB at a time. Whole frames wake the helper less often. */
+  private void copyFrames(DataInputStream from) throws IOException {
+    byte[] frame = new byte[Frame.HEADER_BYTES];
+    while (true) {
+      from.readFully(frame, 0, Frame.HEADER_BYTES);
+      int size = Frame.HEADER_BYTES + checked(ByteBuffer.wrap(frame).getInt());
+      frame = frame.length < size ? Arrays.copyOf(frame, size) : frame;
+      from.readFully(frame, Frame.HEADER_BYTES, size - Frame.HEADER_BYTES);
+      write(ByteBuffer.wrap(frame, 0, size));
+    }
+  }
+
+  private void copyBytes(OutputStream to) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(RELAY_BYTES);
+    while (channel.read(buffer.clear()) >= 0) {
+      to.write(buffer.array(), 0, buffer.position());
+      to.flush();
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      channel.close();
+    } catch (IOException alreadyBroken) {
+      // The connection is given up either way.
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.linux.Flags;
+import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.user.Account;
+import dev.mosey.policy.files.CachePolicy;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Starts {@code mosd-view} and the helpers' JVMs, as the user whose files they handle. */
+final class HelperPrograms {
+  /** The tests name a build with sanitizers. */
+  private static final Path VIEW =
+      Path.of(
+          System.getProperty(
+              "mosey.view.path", Keepers.programs().resolve("mosd-view").toString()));
+
+  private HelperPrograms() {}
+
+  /** Returns whether this installation can run the helpers. */
+  static boolean areInstalled() {
+    return Flags.IS_SUPPORTED && Files.isExecutable(VIEW);
+  }
+
+  static List<String> view(String mode, List<String> arguments) {
+    return Stream.concat(Stream.of(VIEW.toString(), mode), arguments.stream()).toList();
+  }
+
+  static List<String> java(Class<?> main, String... arguments) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:-UsePerfData",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-Xms32m",
+                "-Xmn24m",
+                "-Xmx512m",
+                "--enable-native-access=ALL-UNNAMED",
+                "-cp",
+                ClassPlace.of(main) + File.pathSeparator + ClassPlace.of(CachePolicy.class),
+                main.getName()));
+    command.addAll(List.of(arguments));
+    return command;
+  }
+
+  /** A null account stands for the daemon's own user. Errors go to the daemon's log. */
+  static Process start(Account account, Path directory, List<String> command) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            account == null ? command : Keepers.as(account, directory.toString(), command));
+    builder.environment().clear();
+    builder.environment().put("LC_ALL", "C.UTF-8");
+    return builder
+        .directory(directory.toFile())
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start();
+  }
+
+  /** Waits for {@code mosd-view}. Returns null on success, and otherwise the reason and the fix. */
+  static String failure(Process view, Duration timeout) throws IOException {
+    try (InputStream output = view.getInputStream()) {
+      if (!view.waitFor(timeout)) {
+        view.destroyForcibly();
+        return "mounting takes longer than " + timeout.toSeconds() + " s";
+      }
+      String line = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
+      return view.exitValue() == 0
+          ? null
+          : line.isEmpty() ? "mosd-view has failed" : line.replace("\t", "; fix: ");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+}

@@ -1,0 +1,295 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.Resumption;
+import dev.mosey.node.files.server.FileServer;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.home.Home;
+import dev.mosey.node.stream.BlobServer;
+import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Users;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves this node's files to the hosts of its tasks, through one file server per user. The user
+ * and the directories come from the job records, never from the host's request.
+ */
+public final class HomeExports implements Home.PlacementListener {
+  private static final Logger LOG = LoggerFactory.getLogger(HomeExports.class);
+  private static final long START_SECONDS = 20;
+
+  private record Placement(int incarnation, String host, JobSpec spec, String image) {}
+
+  private final HelperSocket socket;
+  private final Users users;
+  private final FilesSettings settings;
+  private final ExportPlanner planner;
+  private final UndoDirectories undo;
+  private final Executor blocking;
+  private final Map<String, CompletableFuture<Resumption.Answer>> resumptions =
+      new ConcurrentHashMap<>();
+  private final Map<String, Placement> placements = new HashMap<>();
+  private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
+  private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
+  private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
+
+  private record Ticket(
+      Account account, CompletableFuture<HelperConnection> arrival, CompletableFuture<Void> end) {}
+
+  HomeExports(
+      HelperSocket socket,
+      Users users,
+      FilesSettings settings,
+      ExportPlanner planner,
+      UndoDirectories undo,
+      Executor blocking) {
+    this.undo = undo;
+    this.blocking = blocking;
+    this.socket = socket;
+    this.users = users;
+    this.settings = settings;
+    this.planner = planner;
+  }
+
+  /** Identifies a set of exports without naming its paths. */
+  static String keyOf(JobSpec spec) {
+    return UUID.nameUUIDFromBytes(Json.bytes(List.of(spec.user(), spec.exports()))).toString();
+  }
+
+  @Override
+  public synchronized void placed(
+      ProcessId task, int incarnation, String host, JobSpec spec, Image image) {
+    Placement placement =
+        new Placement(incarnation, host, spec, image == null ? "" : image.blob().sha256());
+    placements.put(task.toString(), placement);
+    if (spec.movesAsItIs()) {
+      blocking.execute(() -> prepareUndoLog(task, spec.user()));
+    }
+    tellServer(spec.user(), () -> grant(Frame.of(Control.GRANT), task.toString(), placement));
+  }
+
+  @Override
+  public synchronized void removed(ProcessId task) {
+    Placement old = placements.remove(task.toString());
+    tellServer(
+        old.spec().user(),
+        () -> Frame.of(Control.GRANT).put(task.toString()).put(0).put("").put("").put(""));
+  }
+
+  @Override
+  public void complete(Predicate<ProcessId> isLive) {
+    undo.retain(isLive);
+    recordsOpen.complete(null);
+  }
+
+  private void prepareUndoLog(ProcessId task, String user) {
+    try {
+      undo.create(task, user);
+    } catch (IOException e) {
+      LOG.warn("event=undo-log-unavailable id={} reason=\"{}\"", task, e.getMessage());
+    }
+  }
+
+  /** Has the file server roll a task's files back. The earlier attempt has been fenced by then. */
+  public CompletableFuture<Resumption.Answer> resume(Resumption request) throws IOException {
+    Placement placement = placementOf(request.task().toString());
+    if (placement == null || placement.incarnation() != request.incarnation()) {
+      throw new IOException("this attempt of " + request.task() + " is not placed");
+    }
+    JobSpec spec = placement.spec();
+    undo.create(request.task(), spec.user());
+    String id = UUID.randomUUID().toString();
+    Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
+    resume.put(request.mark()).put(request.wasRecorded()).put(spec.exports().directories());
+    CompletableFuture<Resumption.Answer> answer = new CompletableFuture<>();
+    resumptions.put(id, answer);
+    answer.whenComplete((done, failure) -> resumptions.remove(id));
+    serverOf(spec.user(), users.account(spec.user())).thenAccept(server -> server.send(resume));
+    return answer;
+  }
+
+  private synchronized Placement placementOf(String task) {
+    return placements.get(task);
+  }
+
+  private static Frame grant(Frame frame, String task, Placement placement) {
+    return frame
+        .put(task)
+        .put(placement.incarnation())
+        .put(placement.host())
+        .put(keyOf(placement.spec()))
+        .put(placement.image());
+  }
+
+  private void tellServer(String user, Supplier<Frame> frame) {
+    CompletableFuture<HelperConnection> server = servers.get(user);
+    if (server != null && server.isDone()) {
+      server.join().send(frame.get());
+    }
+  }
+
+  /**
+   * Serves a host's connection until it ends. Its line names the host, the mount, an attempt, the
+   * user, and {@code all} or {@code named}.
+   */
+  public void serve(String line, InputStream in, OutputStream out, Closeable connection)
+      throws IOException, InterruptedException {
+    String[] words = line.substring(BlobServer.FILES.length()).split(" ");
+    AttemptKey attempt = AttemptKey.parse(words[2]);
+    JobSpec spec = specOf(attempt, words[0], words[3]);
+    if (spec == null || !planner.isOfThisMachine(spec.exports())) {
+      out.write("NO\n".getBytes(StandardCharsets.US_ASCII));
+      return;
+    }
+    Exports exports = spec.exports();
+    String id = UUID.randomUUID().toString();
+    Ticket ticket =
+        new Ticket(
+            users.account(spec.user()), new CompletableFuture<>(), new CompletableFuture<>());
+    Frame connect = Frame.of(Control.CONNECT).put(id).put(words[1]).put(words[0]).put(keyOf(spec));
+    connect.put(ExportRules.toMount(exports, words[4].equals("named")));
+    connect.put(planner.hidden(spec.user(), exports));
+    tickets.put(id, ticket);
+    CompletableFuture<HelperConnection> server = serverOf(spec.user(), ticket.account());
+    try {
+      server.get(START_SECONDS, TimeUnit.SECONDS).send(connect);
+      HelperConnection data = ticket.arrival().get(START_SECONDS, TimeUnit.SECONDS);
+      out.write("OK\n".getBytes(StandardCharsets.US_ASCII));
+      data.relay(in, out, connection);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.warn("event=file-server-unavailable user={}", spec.user());
+      forgetIfStarting(spec.user(), server);
+    } finally {
+      tickets.remove(id);
+      ticket.end().complete(null);
+    }
+  }
+
+  private synchronized JobSpec specOf(AttemptKey attempt, String host, String user) {
+    Placement placement = placements.get(attempt.task());
+    boolean isCurrent =
+        placement != null
+            && placement.incarnation() == attempt.incarnation()
+            && placement.host().equals(host)
+            && placement.spec().user().equals(user);
+    return isCurrent ? placement.spec() : null;
+  }
+
+  private synchronized CompletableFuture<HelperConnection> serverOf(String user, Account account)
+      throws IOException {
+    CompletableFuture<HelperConnection> server = servers.get(user);
+    if (server == null) {
+      Path directory = socket.open();
+      server = new CompletableFuture<>();
+      servers.put(user, server);
+      List<String> java =
+          HelperPrograms.java(
+              FileServer.class,
+              user,
+              Integer.toString(settings.watchesMax()),
+              Long.toString(settings.rollbackBytes()));
+      Process starter =
+          HelperPrograms.start(account, directory, HelperPrograms.view("detach", java));
+      starter.getOutputStream().close();
+      starter.getInputStream().close();
+    }
+    return server;
+  }
+
+  private synchronized void forgetIfStarting(
+      String user, CompletableFuture<HelperConnection> server) {
+    if (!server.isDone()) {
+      servers.remove(user, server);
+    }
+  }
+
+  /** Runs the control connection of a file server. */
+  void serveControl(Frame hello, HelperConnection connection) throws IOException {
+    String user = hello.text();
+    if (!connection.isFrom(users.account(user))) {
+      return;
+    }
+    recordsOpen.join();
+    CompletableFuture<HelperConnection> server = register(user, connection);
+    if (server == null) {
+      connection.send(Frame.of(Control.EXIT).put(true));
+      return;
+    }
+    try {
+      while (true) {
+        Frame resumed = connection.read();
+        resumed.constant(Control.ALL);
+        CompletableFuture<Resumption.Answer> waiting = resumptions.get(resumed.text());
+        String obstacle = resumed.text();
+        if (waiting != null) {
+          waiting.complete(new Resumption.Answer(obstacle.isEmpty() ? null : obstacle));
+        }
+      }
+    } finally {
+      synchronized (this) {
+        servers.remove(user, server);
+      }
+    }
+  }
+
+  /** Returns null if the user already has a server. */
+  private synchronized CompletableFuture<HelperConnection> register(
+      String user, HelperConnection connection) {
+    CompletableFuture<HelperConnection> server =
+        servers.computeIfAbsent(user, unused -> new CompletableFuture<>());
+    if (server.isDone()) {
+      return null;
+    }
+    Frame grants = Frame.of(Control.GRANTS);
+    placements.forEach(
+        (task, placement) -> {
+          if (placement.spec().user().equals(user)) {
+            grant(grants, task, placement);
+          }
+        });
+    connection.send(grants);
+    server.complete(connection);
+    return server;
+  }
+
+  /** Hands a file server's new connection to the host that waits for it. */
+  void serveData(Frame hello, HelperConnection connection) throws IOException {
+    Ticket ticket = tickets.get(hello.text());
+    if (ticket != null
+        && connection.isFrom(ticket.account())
+        && ticket.arrival().complete(connection)) {
+      ticket.end().join();
+    }
+  }
+
+  synchronized void close() {
+    List.copyOf(servers.keySet())
+        .forEach(user -> tellServer(user, () -> Frame.of(Control.EXIT).put(false)));
+  }
+}

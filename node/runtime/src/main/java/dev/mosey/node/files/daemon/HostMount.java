@@ -1,0 +1,206 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.files.wire.MountLayout;
+import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** The daemon's view of one mount process, and of the tasks that use it. Thread-safe. */
+public final class HostMount {
+  /** The bodies of an earlier daemon have been adopted by then. */
+  private static final long ADOPTION_NANOS = Duration.ofSeconds(30).toNanos();
+
+  private final String id;
+  private final JobSpec spec;
+  private final Map<String, TaskMount> tasks = new HashMap<>();
+  private final CompletableFuture<HostMount> ready = new CompletableFuture<>();
+  private final long createdNanos = System.nanoTime();
+  private HelperConnection control;
+  private MountLayout layout;
+  private String entry;
+  private long usedNanos = System.nanoTime();
+  private boolean isSaturated;
+  private String failure;
+
+  /** Any job with the same user, home and exports serves as the specification. */
+  HostMount(String id, JobSpec spec) {
+    this.id = id;
+    this.spec = spec;
+  }
+
+  /** Returns the id under which the next daemon adopts the mount. */
+  public String id() {
+    return id;
+  }
+
+  JobSpec spec() {
+    return spec;
+  }
+
+  CompletableFuture<HostMount> ready() {
+    return ready;
+  }
+
+  /** Returns where a task finds a file of this host, which the mount may cover. */
+  public Path visible(Path path) {
+    return Path.of(layout().hostPath(path.toString()));
+  }
+
+  /** Returns one of the mounted directories. */
+  public String anyExport() {
+    return layout().directories().getFirst();
+  }
+
+  private synchronized MountLayout layout() {
+    if (layout == null) {
+      throw new IllegalArgumentException("the mount of the job's files is not ready");
+    }
+    return layout;
+  }
+
+  /**
+   * Returns the command that runs a program in the mount as a part of an attempt.
+   *
+   * @param input a file to reopen as standard input, or null
+   * @param isLive whether the program is {@code mosd-live}
+   */
+  public synchronized List<String> command(
+      AttemptKey attempt, Path directory, Path input, boolean isLive, List<String> program) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                anyExport(), directory.toString(), input == null ? "" : visible(input).toString()));
+    arguments.addAll(0, List.of(entry, attempt.toString()));
+    arguments.add(isLive ? "live" : "plain");
+    arguments.addAll(program);
+    return HelperPrograms.view("enter", arguments);
+  }
+
+  /**
+   * Registers an attempt until it is released.
+   *
+   * @param onLost is told when the attempt must be killed because its files are gone
+   */
+  public synchronized TaskMount join(AttemptKey attempt, Runnable onLost) {
+    TaskMount task = new TaskMount(this, attempt, onLost);
+    tasks.put(attempt.toString(), task);
+    if (failure != null) {
+      task.lose(failure);
+    }
+    return task;
+  }
+
+  synchronized void release(TaskMount task) {
+    tasks.remove(task.key().toString(), task);
+    usedNanos = System.nanoTime();
+    send(Control.RELEASE, task.key().toString());
+  }
+
+  synchronized void send(Control kind, String attempt) {
+    if (control != null) {
+      control.send(Frame.of(kind).put(attempt));
+    }
+  }
+
+  synchronized TaskMount taskOf(ProcessId process) {
+    return tasks.values().stream()
+        .filter(task -> task.key().task().equals(process.toString()))
+        .max(Comparator.comparingInt(task -> task.key().incarnation()))
+        .orElse(null);
+  }
+
+  /** Returns false if the mount has been given up; otherwise it stays for another while. */
+  synchronized boolean reserve() {
+    usedNanos = System.nanoTime();
+    return failure == null;
+  }
+
+  /** Runs the control connection until the mount process has ended. */
+  void serve(Frame hello, HelperConnection connection, Duration keepMounted) throws IOException {
+    synchronized (this) {
+      if (control != null || failure != null) {
+        connection.send(Frame.of(Control.EXIT));
+        return;
+      }
+      entry = hello.text();
+      layout = MountLayout.read(hello);
+      control = connection;
+      tasks.values().forEach(TaskMount::repeatFinish);
+    }
+    ready.complete(this);
+    try {
+      while (!expireIfIdle(keepMounted)) {
+        Frame frame = connection.read();
+        if (frame.constant(Control.ALL) == Control.STATUS) {
+          readStatus(frame);
+        } else {
+          TaskMount task = task(frame.text());
+          if (task != null) {
+            task.finished(
+                new TaskMount.Result(frame.constant(Outcome.ALL), frame.text(), frame.text()));
+          }
+        }
+      }
+      connection.send(Frame.of(Control.EXIT));
+    } finally {
+      fail("the process that mounts its files has ended");
+    }
+  }
+
+  private synchronized TaskMount task(String key) {
+    return tasks.get(key);
+  }
+
+  private synchronized void readStatus(Frame status) {
+    isSaturated = status.flag();
+    while (status.hasMore()) {
+      String key = status.text();
+      boolean isLost = status.flag();
+      TaskMount.Usage usage =
+          new TaskMount.Usage(status.number(), status.number(), status.number());
+      TaskMount task = tasks.get(key);
+      if (task != null) {
+        task.report(usage, isLost);
+      } else if (System.nanoTime() - createdNanos > ADOPTION_NANOS) {
+        send(Control.RELEASE, key);
+      }
+    }
+  }
+
+  /** A mount that has used up the home's watches is replaced sooner. */
+  private synchronized boolean expireIfIdle(Duration keepMounted) {
+    long limit = Math.max(keepMounted.toNanos(), Duration.ofSeconds(2).toNanos());
+    if (tasks.isEmpty()
+        && System.nanoTime() - usedNanos
+            > (isSaturated ? Math.min(limit, ADOPTION_NANOS) : limit)) {
+      failure = "the mount of its files was removed";
+    }
+    return failure != null;
+  }
+
+  void fail(String reason) {
+    List<TaskMount> affected;
+    synchronized (this) {
+      failure = failure == null ? reason : failure;
+      affected = List.copyOf(tasks.values());
+    }
+    affected.forEach(task -> task.lose(reason));
+    ready.completeExceptionally(new IOException(reason));
+  }
+
+  synchronized boolean hasFailed() {
+    return failure != null;
+  }
+}

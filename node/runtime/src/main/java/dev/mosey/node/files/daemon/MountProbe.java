@@ -1,0 +1,81 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.wire.Op;
+import dev.mosey.node.user.Account;
+import dev.mosey.policy.files.ExportRules;
+import dev.mosey.protocol.job.Exports;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds out whether this node can mount the files of others. */
+final class MountProbe {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** A fix takes effect after this time, without a restart. */
+  private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private static final Pattern GLIBC = Pattern.compile("glibc (\\d{1,4}\\.\\d{1,4}).*");
+  private static final Account NOBODY =
+      new Account("nobody", 65_534, 65_534, List.of(), Path.of("/"), "");
+
+  private final boolean isEnabled;
+  private final boolean runsAsUsers;
+  private Exports.Platform platform;
+  private ExportRules.Ability known;
+  private long probedNanos;
+
+  MountProbe(boolean isEnabled, boolean runsAsUsers) {
+    this.isEnabled = isEnabled;
+    this.runsAsUsers = runsAsUsers;
+  }
+
+  /** Blocks for a few milliseconds the first time. */
+  synchronized ExportRules.Ability ability() {
+    if (known == null
+        || (known.obstacle() != null && System.nanoTime() - probedNanos > RETRY_NANOS)) {
+      known = new ExportRules.Ability(Op.PROTOCOL_VERSION, platform(), obstacle());
+      probedNanos = System.nanoTime();
+    }
+    return known;
+  }
+
+  synchronized Exports.Platform platform() {
+    if (platform == null) {
+      platform = new Exports.Platform(System.getProperty("os.arch"), glibcVersion());
+    }
+    return platform;
+  }
+
+  private String obstacle() {
+    if (!isEnabled) {
+      return "mounting is turned off there; fix: mosd.files.mount = on";
+    }
+    if (!HelperPrograms.areInstalled()) {
+      return "its installation was built without mosd-view";
+    }
+    try {
+      List<String> probe = HelperPrograms.view("probe", List.of());
+      return HelperPrograms.failure(
+          HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
+    } catch (IOException e) {
+      return "mosd-view cannot be started: " + e.getMessage();
+    }
+  }
+
+  private static String glibcVersion() {
+    ProcessBuilder getconf = new ProcessBuilder("/usr/bin/getconf", "GNU_LIBC_VERSION");
+    try (InputStream output = getconf.redirectErrorStream(true).start().getInputStream()) {
+      Matcher found =
+          GLIBC.matcher(new String(output.readAllBytes(), StandardCharsets.UTF_8).strip());
+      return found.matches() ? found.group(1) : null;
+    } catch (IOException otherLibrary) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package dev.mosey.node.files.daemon;
+
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Control;
+import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.policy.files.WaitShare;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** One attempt's use of a mount, from its start until it is released. Thread-safe. */
+public final class TaskMount {
+  /**
+   * How the attempt's use of the files has ended.
+   *
+   * @param reason explains an outcome other than {@code DELIVERED}
+   * @param hiddenPath a hidden path that the attempt has looked up, or ""
+   */
+  public record Result(Outcome outcome, String reason, String hiddenPath) {}
+
+  /**
+   * What the attempt has cost so far.
+   *
+   * @param bytes read from and written to the home
+   * @param waitedMillis the time of all requests that had to wait for the home
+   * @param blockedMillis the age of its oldest unanswered request, or 0
+   */
+  public record Usage(long bytes, long waitedMillis, long blockedMillis) {}
+
+  private final HostMount mount;
+  private final AttemptKey key;
+  private final Runnable onLost;
+  private final AtomicBoolean isLossReported = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<Result>> finishing = new AtomicReference<>();
+  private final WaitShare waits = new WaitShare();
+  private volatile boolean isMostlyWaiting;
+  private volatile Result loss;
+  private volatile Usage usage = new Usage(0, 0, 0);
+
+  TaskMount(HostMount mount, AttemptKey key, Runnable onLost) {
+    this.mount = mount;
+    this.key = key;
+    this.onLost = onLost;
+  }
+
+  /** Returns the mount that the attempt uses. */
+  public HostMount mount() {
+    return mount;
+  }
+
+  /** Returns the attempt's key. */
+  public AttemptKey key() {
+    return key;
+  }
+
+  /** Returns the figures of the mount's last report, which is at most a second old. */
+  public Usage usage() {
+    return usage;
+  }
+
+  /** Returns whether the task would run faster on its home, because it mostly waits for files. */
+  public boolean isMostlyWaiting() {
+    return isMostlyWaiting;
+  }
+
+  /** Completes when everything that the exited processes have written is at home. Never fails. */
+  public CompletableFuture<Result> finish() {
+    CompletableFuture<Result> result = new CompletableFuture<>();
+    finishing.set(result);
+    if (loss == null) {
+      repeatFinish();
+    } else {
+      result.complete(loss);
+    }
+    return result;
+  }
+
+  /** Forgets the attempt. Its processes get errors for the requests that they still wait for. */
+  public void release() {
+    mount.release(this);
+    isLossReported.set(true);
+    lose("it was killed before its writes had reached its home");
+  }
+
+  void repeatFinish() {
+    if (finishing.get() != null) {
+      mount.send(Control.FINISH, key.toString());
+    }
+  }
+
+  void finished(Result result) {
+    CompletableFuture<Result> waiting = finishing.getAndSet(null);
+    if (waiting != null) {
+      waiting.completeAsync(() -> result);
+    }
+  }
+
+  void report(Usage now, boolean isLost) {
+    usage = now;
+    waits.add(now.waitedMillis(), now.blockedMillis(), System.nanoTime() / 1_000_000);
+    isMostlyWaiting = waits.isMostlyWaiting();
+    if (isLost) {
+      reportLoss();
+    }
+  }
+
+  void lose(String reason) {
+    loss = new Result(Outcome.LOST, reason, "");
+    finished(loss);
+    reportLoss();
+  }
+
+  /** The listener takes its own lock, so it must not run under the mount's. */
+  private void reportLoss() {
+    if (isLossReported.compareAndSet(false, true)) {
+      CompletableFuture.runAsync(onLost);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package dev.mosey.node.home;
+
+import dev.mosey.policy.home.Books;
+import dev.mosey.policy.home.Job;
+import dev.mosey.policy.home.TaskState;
+import dev.mosey.protocol.id.ProcessId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Tracks which tasks with exports are placed where, for the home's file servers. */
+final class ExportPlacements {
+  private final Map<ProcessId, OutputStart> current = new HashMap<>();
+  private Home.PlacementListener listener;
+  private boolean isComplete;
+
+  void listen(Home.PlacementListener next) {
+    listener = next;
+    current.values().forEach(this::report);
+    if (isComplete) {
+      listener.complete(task -> true);
+    }
+  }
+
+  private void report(OutputStart start) {
+    if (listener != null) {
+      listener.placed(start.id(), start.incarnation(), start.host(), start.spec(), start.image());
+    }
+  }
+
+  /** Reports what has changed, given the placements that may be new. */
+  void update(Books books, List<OutputStart> candidates) {
+    for (OutputStart old : List.copyOf(current.values())) {
+      if (!isPlaced(books, old)) {
+        current.remove(old.id());
+        if (listener != null) {
+          listener.removed(old.id());
+        }
+      }
+    }
+    for (OutputStart start : candidates) {
+      if (start.spec().exports() != null && isPlaced(books, start)) {
+        current.put(start.id(), start);
+        report(start);
+      }
+    }
+    isComplete = true;
+    if (listener != null) {
+      listener.complete(task -> isLive(books, task));
+    }
+  }
+
+  private static boolean isLive(Books books, ProcessId id) {
+    Job job = books.job(id.job());
+    int position = job == null ? -1 : id.isElement() ? job.positionOf(id.task()) : 0;
+    return position >= 0 && job.ending(position) == null;
+  }
+
+  private static boolean isPlaced(Books books, OutputStart start) {
+    Job job = books.job(start.id().job());
+    int position =
+        job == null ? -1 : start.id().isElement() ? job.positionOf(start.id().task()) : 0;
+    TaskState task = position < 0 ? null : job.element(position);
+    return task != null && task.isPlaced() && task.incarnation() == start.incarnation();
+  }
+}

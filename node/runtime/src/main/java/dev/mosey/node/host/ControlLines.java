@@ -1,0 +1,29 @@
+package dev.mosey.node.host;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Splits what a helper writes to the control channel into lines. */
+final class ControlLines {
+  private final ByteArrayOutputStream partial = new ByteArrayOutputStream();
+
+  /** Returns the lines that these bytes complete. */
+  List<String> add(byte[] bytes) {
+    List<String> lines = new ArrayList<>();
+    for (byte next : bytes) {
+      if (next == '\n') {
+        lines.add(partial.toString(StandardCharsets.UTF_8));
+        partial.reset();
+      } else {
+        partial.write(next);
+      }
+    }
+    return lines;
+  }
+
+  void clear() {
+    partial.reset();
+  }
+}

@@ -1,0 +1,154 @@
+package dev.mosey.node.files.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.files.wire.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What tasks on a mount see when connections, daemons and helpers fail. */
+class MountFailuresTest {
+  private static final String HOLD_LOCK =
+      "exec 9>lock; flock 9; echo locked; read; echo late >>out";
+
+  @TempDir Path root;
+  private TestMount mount;
+
+  @BeforeEach
+  void mount() throws IOException {
+    mount = new TestMount(root, 1000);
+  }
+
+  @AfterEach
+  void unmount() throws IOException {
+    if (mount != null) {
+      mount.close();
+    }
+  }
+
+  private boolean isLocked() {
+    try {
+      return new ProcessBuilder("flock", "-n", mount.file("lock").toString(), "true")
+              .start()
+              .waitFor()
+          != 0;
+    } catch (IOException | InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void everyOperationIsExecutedOnceAcrossBrokenConnections() throws IOException {
+    TestMount.Task task =
+        mount.start(
+            "beta",
+            "set -e; for i in $(seq 60); do echo $i; echo $i >>log; mkdir d; mv d e; rmdir e;"
+                + " done");
+    for (int line = 1; line <= 60; line++) {
+      assertThat(task.line()).isEqualTo(Integer.toString(line));
+      if (line % 8 == 0) {
+        mount.cut(true);
+      }
+    }
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(Files.readAllLines(mount.file("log")))
+        .isEqualTo(IntStream.rangeClosed(1, 60).mapToObj(Integer::toString).toList());
+  }
+
+  @Test
+  void aSupersededAttemptChangesNothingAndLosesItsLocksWhileItsNeighborGoesOn() throws IOException {
+    TestMount.Task old = mount.start("beta", "exec 8>>out; " + HOLD_LOCK + "; echo late >&8");
+    TestMount.Task neighbor = mount.start("beta", "exec 8>>out; echo open; read; echo mine >&8");
+    assertThat(List.of(old.line(), neighbor.line())).containsExactly("locked", "open");
+    old.revoke();
+    TestMount.await(() -> !isLocked());
+    old.proceed();
+    old.lost.orTimeout(60, TimeUnit.SECONDS).join();
+    old.kill();
+    assertThat(old.finish().outcome()).isEqualTo(Outcome.LOST);
+    neighbor.proceed();
+    assertThat(neighbor.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("out")).hasContent("mine");
+  }
+
+  @Test
+  void whileTheHomeIsUnreachableCallsBlockAndTheTaskCanBeKilled() throws IOException {
+    TestMount.Task killed = mount.start("beta", "exec 8>a; echo ready; read; echo x >&8; mkdir b");
+    TestMount.Task patient = mount.start("beta", "echo ready; read; echo kept >c");
+    assertThat(List.of(killed.line(), patient.line())).containsOnly("ready");
+    mount.cut(false);
+    killed.proceed();
+    TestMount.await(() -> killed.mounted.usage().blockedMillis() > 0);
+    killed.kill();
+    assertThat(killed.exitStatus()).isEqualTo(137);
+    patient.proceed();
+    TestMount.await(() -> patient.mounted.usage().blockedMillis() > 0);
+    mount.cut(true);
+    assertThat(patient.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("c")).hasContent("kept");
+  }
+
+  @Test
+  void aLockIsNeverFreeWhileTheHomesDaemonRestarts() throws IOException {
+    TestMount.Task task = mount.start("beta", HOLD_LOCK);
+    assertThat(task.line()).isEqualTo("locked");
+    mount.restartHome(false);
+    assertThat(mount.run("beta", "flock -n lock true || echo taken")).isEqualTo("taken");
+    task.proceed();
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("out")).hasContent("late");
+    assertThat(isLocked()).isFalse();
+  }
+
+  @Test
+  void afterACrashOfTheFileServerOnlyTasksWithLocksAreLost() throws IOException {
+    Files.writeString(mount.file("input"), "old");
+    TestMount.Task locker = mount.start("beta", HOLD_LOCK);
+    TestMount.Task writer =
+        mount.start(
+            "beta",
+            "exec 8>open; cat input >&8; echo ready; read; echo x >&8; touch a; flock a cat input");
+    assertThat(List.of(locker.line(), writer.line())).containsExactly("locked", "ready");
+    mount.restartHome(true);
+    Files.writeString(mount.file("input"), "newer");
+    writer.proceed();
+    assertThat(writer.rest()).isEqualTo("newer");
+    assertThat(writer.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("open")).hasContent("oldx");
+    locker.lost.orTimeout(60, TimeUnit.SECONDS).join();
+    locker.kill();
+    assertThat(locker.finish().reason()).contains("locks were released");
+  }
+
+  @Test
+  void aRejectedWriteFailsTheTaskEvenIfItIgnoresTheError() throws Exception {
+    mount.run("beta", ":");
+    String server = Long.toString(mount.helpersOf("alpha").getFirst().pid());
+    assertThat(new ProcessBuilder("prlimit", "--fsize=10", "--pid", server).start().waitFor())
+        .isZero();
+    TestMount.Task task = mount.start("beta", "echo more than ten bytes >result; true");
+    TaskMount.Result result = task.finish();
+    assertThat(task.exitStatus()).isZero();
+    assertThat(result.outcome()).isEqualTo(Outcome.WRITE_FAILED);
+    assertThat(result.reason()).isEqualTo(mount.file("result") + ": File too large");
+  }
+
+  @Test
+  void theTasksOfAMountThatDiesAreLostAndTheNextTaskGetsANewOne() throws IOException {
+    TestMount.Task task = mount.start("beta", "echo ready; read");
+    assertThat(task.line()).isEqualTo("ready");
+    mount.helpersOf("beta").forEach(TestMount::kill);
+    task.lost.orTimeout(60, TimeUnit.SECONDS).join();
+    task.proceed();
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.LOST);
+    assertThat(mount.run("beta", "echo new >f; cat f")).isEqualTo("new");
+  }
+}

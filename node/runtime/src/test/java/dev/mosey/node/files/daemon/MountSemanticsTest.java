@@ -1,0 +1,196 @@
+package dev.mosey.node.files.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.files.linux.Libc;
+import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.node.keeper.ClassPlace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The mount behaves like a local disk. All tests share two hosts, so caches are warm. */
+class MountSemanticsTest {
+  @TempDir static Path root;
+  private static TestMount mount;
+
+  @BeforeAll
+  static void mount() throws IOException {
+    mount = new TestMount(root, 1000);
+  }
+
+  @AfterAll
+  static void unmount() throws IOException {
+    if (mount != null) {
+      mount.close();
+    }
+  }
+
+  static void compareRandomOperations(TestMount mount, Path local, long seed, int count)
+      throws IOException {
+    Path mounted = Files.createDirectory(mount.file("random-" + seed));
+    Files.createFile(mount.file(mounted.getFileName() + ".lock"));
+    TestMount.Task probe = mount.start("beta", ":");
+    Path real = probe.mounted.mount().visible(mounted);
+    probe.finish();
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String output =
+        mount.run(
+            "beta",
+            ("%s -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -cp %s:%s"
+                    + " %s %s %s %s %d %d")
+                .formatted(
+                    java,
+                    ClassPlace.of(RandomFileOperations.class),
+                    ClassPlace.of(Libc.class),
+                    RandomFileOperations.class.getName(),
+                    mounted,
+                    real,
+                    local,
+                    seed,
+                    count));
+    assertThat(Integer.parseInt(output.replace("succeeded ", ""))).isGreaterThan(count / 5);
+  }
+
+  @Test
+  void randomOperationsGiveTheResultsOfALocalDirectory(@TempDir Path local) throws IOException {
+    compareRandomOperations(
+        mount, local, Long.getLong("mosey.seed", 1), Integer.getInteger("mosey.operations", 5_000));
+  }
+
+  @Test
+  void aTaskSeesEverythingThatWasWrittenBeforeItStarted() throws IOException {
+    Files.createDirectory(mount.file("fresh"));
+    for (int round = 0; round < 10; round++) {
+      Files.writeString(mount.file("fresh/same-size"), "v" + round);
+      Files.writeString(mount.file("fresh/new-" + round), "n");
+      String script =
+          "cd fresh; cat same-size new-%d; [ ! -e new-%d ]; ls | wc -l".formatted(round, round + 1);
+      assertThat(mount.run("beta", script)).isEqualTo("v" + round + "n" + (round + 2));
+    }
+  }
+
+  @Test
+  void aWriteThroughAHardLinkInAnUnwatchedDirectoryIsSeenByTheNextTask() throws IOException {
+    Path outside = Files.writeString(root.resolve("outside"), "old");
+    Files.createLink(mount.file("linked"), outside);
+    assertThat(mount.run("beta", "cat linked")).isEqualTo("old");
+    Files.writeString(outside, "newer");
+    assertThat(mount.run("beta", "cat linked")).isEqualTo("newer");
+  }
+
+  @Test
+  void appendsLocksAndDirectoryRacesAreAtomicAcrossMachines() throws Exception {
+    Files.writeString(mount.file("counter"), "0\n");
+    String script =
+        """
+        set -e; for i in $(seq 40); do
+          mkdir -p races/$i/deep; [ -d races/$i/deep ]
+          printf '%05000d\\n' 0 >>log
+          flock counter sh -c 'read n <counter; echo $((n + 1)) 1<>counter'
+        done
+        """;
+    List<TestMount.Task> tasks = List.of(mount.start("beta", script), mount.start("gamma", script));
+    Process onHome =
+        new ProcessBuilder("bash", "-c", script).directory(mount.directory.toFile()).start();
+    for (TestMount.Task task : tasks) {
+      assertThat(task.rest()).isEmpty();
+      assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    }
+    assertThat(onHome.waitFor()).isZero();
+    assertThat(mount.file("counter")).hasContent("120");
+    assertThat(Files.readAllLines(mount.file("log"))).hasSize(120).containsOnly("0".repeat(5000));
+  }
+
+  @Test
+  void sqliteKeepsEveryUpdateFromTwoMachinesAndNeverSharesAWriteAheadLog() throws IOException {
+    String update =
+        """
+        python3 - <<'E'
+        import sqlite3
+        db = sqlite3.connect("plain.db", timeout=60, isolation_level=None)
+        db.execute("pragma synchronous = off")
+        db.execute("create table if not exists t(x)")
+        for _ in range(25): db.execute("insert into t values (1)")
+        E
+        """;
+    for (TestMount.Task task : List.of(mount.start("beta", update), mount.start("gamma", update))) {
+      assertThat(task.rest()).isEmpty();
+      task.finish();
+    }
+    String open =
+        "python3 -uc \"import sqlite3; db = sqlite3.connect('%s.db', 0, isolation_level=None)\n";
+    String count = "print(db.execute('select count(*) from t').fetchone()[0])\"";
+    assertThat(mount.run("beta", open.formatted("plain") + count)).isEqualTo("50");
+
+    String hold =
+        "db.executescript('pragma journal_mode=wal; create table t(x); insert into t values"
+            + " (1)')\n";
+    TestMount.Task holder =
+        mount.start("beta", open.formatted("wal") + hold + "print('open'); input()\"");
+    assertThat(holder.line()).isEqualTo("open");
+    assertThat(mount.run("beta", open.formatted("wal") + count)).isEqualTo("1");
+    // SQLite itself would retry this lock for ten seconds before it reports an error.
+    String connect = "python3 -c 'from fcntl import *; lockf(3, LOCK_SH | LOCK_NB, 1, 128)'";
+    assertThat(mount.start("gamma", connect + " 3<>wal.db-shm").rest()).contains("BlockingIOError");
+    holder.proceed();
+    holder.finish();
+    assertThat(mount.run("gamma", open.formatted("wal") + count)).isEqualTo("1");
+  }
+
+  @Test
+  void aProgramIsBuiltAndMappedOnAHostAndThenRunsAtHome() throws Exception {
+    mount.run(
+        "beta",
+        """
+        set -e; cp /bin/echo built; ./built; head -c 8192 /dev/zero >mapped
+        python3 -c "import mmap; m = mmap.mmap(3, 0); m[5000:5002] = b'ok'" 3<>mapped
+        """);
+    assertThat(new ProcessBuilder(mount.file("built").toString()).start().waitFor()).isZero();
+    assertThat(Files.readString(mount.file("mapped")).indexOf("ok")).isEqualTo(5000);
+  }
+
+  @Test
+  void aHugeDirectoryIsListedCompletelyAndInTheHomesOrder() throws IOException {
+    Path huge = Files.createDirectory(mount.file("huge"));
+    for (int i = 0; i < 4_500; i++) {
+      Files.createLink(
+          huge.resolve("f" + i),
+          i == 0 ? Files.createFile(root.resolve("empty")) : huge.resolve("f0"));
+    }
+    assertThat(mount.run("beta", "[ -e huge/f4499 ] && [ ! -e huge/late ] && ls -U huge").lines())
+        .containsExactly(huge.toFile().list());
+    Files.createFile(huge.resolve("late"));
+    assertThat(mount.run("beta", "ls huge/late; ls huge | wc -l")).isEqualTo("huge/late\n4501");
+  }
+
+  @Test
+  void aHiddenPathIsNotServedUnderAnyName(@TempDir Path other) throws IOException {
+    Path key = Files.createDirectories(other.resolve("home/.ssh")).resolve("key");
+    Files.createLink(other.resolve("home/copy"), Files.writeString(key, "private"));
+    Files.createDirectories(other.resolve("home/.config/secret"));
+    try (TestMount own = new TestMount(other, 1000)) {
+      assertThat(own.run("beta", "ls -AR; cat copy; mv .config moved; rm .ssh; readlink .ssh"))
+          .contains("copy: No such file", "'moved': Permission denied", "'.ssh': Permission denied")
+          .containsPattern("/tmp/mosey-mount-\\w+/0/.ssh")
+          .doesNotContain("private", "secret", "key");
+    }
+  }
+
+  @Test
+  void withoutWatchesChangesAreStillSeenByTheNextTask(@TempDir Path other) throws IOException {
+    try (TestMount unwatched = new TestMount(other, 0)) {
+      for (int round = 0; round < 3; round++) {
+        Files.writeString(unwatched.file("value"), "v" + round);
+        Files.createFile(unwatched.file("new-" + round));
+        assertThat(unwatched.run("beta", "cat value; ls | wc -l"))
+            .isEqualTo("v" + round + (round + 2));
+      }
+    }
+  }
+}

@@ -1,0 +1,271 @@
+package dev.mosey.node.files.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mosey.node.files.Resumption;
+import dev.mosey.node.files.wire.AttemptKey;
+import dev.mosey.node.files.wire.Outcome;
+import dev.mosey.node.stream.Connections;
+import dev.mosey.node.user.Users;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.DirectoryOrigin;
+import dev.mosey.protocol.job.Exports;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * A home and a host in one JVM, with real helper processes and a real FUSE mount. Scripts run in
+ * the mount as tasks do, while the test sees the same directory directly, as the home does.
+ */
+final class TestMount implements AutoCloseable {
+  private static final NodeName HOME = NodeName.of("alpha");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  final Path directory;
+  private final Path data;
+  private final FilesSettings settings;
+  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+  private final Map<String, FileService> hosts = new HashMap<>();
+  private final Set<Socket> connections = ConcurrentHashMap.newKeySet();
+  private final List<Task> tasks = new ArrayList<>();
+  private final JobSpec spec;
+  private volatile FileService home;
+  private volatile boolean isReachable = true;
+
+  TestMount(Path root, int watchesMax) throws IOException {
+    directory = Files.createDirectories(root.resolve("home")).toRealPath();
+    data = root.resolve("data");
+    settings =
+        new FilesSettings(
+            true,
+            List.of(".ssh", ".config/secret"),
+            false,
+            Duration.ofMinutes(1),
+            watchesMax,
+            1_000_000);
+    home = service(HOME);
+    home.exports().complete(task -> true);
+    assumeTrue(home.ability().obstacle() == null, home.ability().obstacle());
+    Exports exports = home.planner().plan("ann", directory, directory, List.of());
+    JobSpec bare = Json.parse("{\"user\":\"ann\"}".getBytes(StandardCharsets.UTF_8), JobSpec.class);
+    spec =
+        bare.withOrigin(
+            new DirectoryOrigin(HOME, directory.toString(), "", null, null, exports, 1));
+  }
+
+  private FileService service(NodeName name) {
+    try {
+      Path own = Files.createDirectories(data.resolve(name.value()));
+      return new FileService(name, settings, Users.ONE, own, List.of(), this::connect, blocking);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Connections.Duplex connect(NodeName node, String line) throws IOException {
+    if (!isReachable) {
+      throw new IOException("unreachable");
+    }
+    try (ServerSocket listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Socket client = new Socket(listening.getInetAddress(), listening.getLocalPort());
+      Socket server = listening.accept();
+      for (Socket each : List.of(client, server)) {
+        each.setTcpNoDelay(true);
+        connections.add(each);
+      }
+      blocking.submit(
+          () -> {
+            try (server) {
+              home.exports().serve(line, server.getInputStream(), server.getOutputStream(), server);
+            }
+            return null;
+          });
+      String answer = new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
+      return answer.equals("OK\n")
+          ? new Connections.Duplex(client, client.getInputStream(), client.getOutputStream())
+          : null;
+    }
+  }
+
+  /** Breaks every connection between the nodes. New ones succeed only if the home is reachable. */
+  void cut(boolean staysReachable) throws IOException {
+    isReachable = staysReachable;
+    for (Socket connection : List.copyOf(connections)) {
+      connections.remove(connection);
+      connection.close();
+    }
+  }
+
+  /** Replaces the home's daemon. Its file server stays, unless it is killed too. */
+  void restartHome(boolean killsServer) throws IOException {
+    cut(false);
+    home.close();
+    if (killsServer) {
+      helpersOf(HOME.value()).forEach(TestMount::kill);
+    }
+    home = service(HOME);
+    tasks.stream().filter(task -> task.isPlaced).forEach(Task::place);
+    home.exports().complete(task -> true);
+    isReachable = true;
+  }
+
+  List<ProcessHandle> helpersOf(String node) {
+    return ProcessHandle.allProcesses().filter(each -> runsIn(each, data.resolve(node))).toList();
+  }
+
+  private static boolean runsIn(ProcessHandle process, Path directory) {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/cwd")).equals(directory);
+    } catch (IOException exitedOrForeign) {
+      return false;
+    }
+  }
+
+  static void kill(ProcessHandle process) {
+    process.destroyForcibly();
+    await(
+        () ->
+            !Files.exists(Path.of("/proc/" + process.pid() + "/fd/0"), LinkOption.NOFOLLOW_LINKS));
+  }
+
+  static void await(BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime()).as("the time of a wait").isLessThan(deadline);
+      LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
+    }
+  }
+
+  Path file(String name) {
+    return directory.resolve(name);
+  }
+
+  /** Runs a script on a host until its writes are at home, and returns its output. */
+  String run(String host, String script) throws IOException {
+    Task task = start(host, script);
+    String output = task.rest();
+    assertThat(task.finish().outcome()).as(output).isEqualTo(Outcome.DELIVERED);
+    assertThat(task.exitStatus()).as(output).isZero();
+    task.revoke();
+    return output;
+  }
+
+  Task start(String host, String script) throws IOException {
+    Task task = new Task(host, new ProcessId(HOME, tasks.size() + 1L, ProcessId.SINGLE), script);
+    tasks.add(task);
+    return task;
+  }
+
+  /** A script on a host. The test steps it by its standard input and output. */
+  final class Task {
+    final CompletableFuture<Void> lost = new CompletableFuture<>();
+    final TaskMount mounted;
+    private final String host;
+    private final ProcessId id;
+    private final Process warden;
+    private final BufferedReader output;
+    private boolean isPlaced;
+
+    private Task(String host, ProcessId id, String script) throws IOException {
+      this.host = host;
+      this.id = id;
+      place();
+      HostMount mount =
+          hosts
+              .computeIfAbsent(host, name -> service(NodeName.of(name)))
+              .mounts()
+              .acquire(spec, false)
+              .join();
+      mounted = mount.join(new AttemptKey(id.toString(), 1), () -> lost.complete(null));
+      List<String> command =
+          new ArrayList<>(List.of("sh", "-c", "\"$@\" 4>/dev/null; exit $?", "warden"));
+      command.addAll(
+          mount.command(mounted.key(), directory, null, false, List.of("bash", "-c", script)));
+      warden = new ProcessBuilder(command).redirectErrorStream(true).start();
+      output = warden.inputReader(StandardCharsets.UTF_8);
+    }
+
+    private void place() {
+      isPlaced = true;
+      home.exports().placed(id, 1, host, spec, null);
+    }
+
+    /** Has the home supersede the attempt. */
+    void revoke() {
+      isPlaced = false;
+      home.exports().removed(id);
+    }
+
+    /** Asks the home to prepare for a checkpoint, and returns why it cannot, or null. */
+    String resume(String mark, boolean wasRecorded) throws IOException {
+      return home.exports().resume(new Resumption(id, 1, mark, wasRecorded)).join().obstacle();
+    }
+
+    String line() throws IOException {
+      return output.readLine();
+    }
+
+    /** Lets a {@code read} in the script return. */
+    void proceed() throws IOException {
+      warden.getOutputStream().write('\n');
+      warden.getOutputStream().flush();
+    }
+
+    String rest() {
+      return output.lines().collect(Collectors.joining("\n"));
+    }
+
+    int exitStatus() {
+      return warden.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join().exitValue();
+    }
+
+    void kill() {
+      warden.descendants().toList().forEach(ProcessHandle::destroyForcibly);
+    }
+
+    TaskMount.Result finish() {
+      exitStatus();
+      TaskMount.Result result =
+          mounted.finish().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+      mounted.release();
+      return result;
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    tasks.forEach(Task::kill);
+    home.close();
+    hosts.values().forEach(FileService::close);
+    cut(false);
+    hosts.keySet().forEach(host -> helpersOf(host).forEach(ProcessHandle::destroy));
+    helpersOf(HOME.value()).forEach(ProcessHandle::destroy);
+    blocking.shutdownNow();
+  }
+}

@@ -1,0 +1,126 @@
+package dev.mosey.node.files.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.files.wire.Outcome;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A task's changes are rolled back entirely or not at all. */
+class UndoLogTest {
+  private static final String DESCRIBE =
+      "find . -mindepth 1 -printf '%p %M %l' -type f -printf ' %T@ '"
+          + " -exec cksum {} ';' -o -printf '\\n' | sort";
+
+  @TempDir static Path root;
+  private static TestMount mount;
+
+  @BeforeAll
+  static void mount() throws IOException {
+    mount = new TestMount(root, 1000);
+  }
+
+  @AfterAll
+  static void unmount() throws IOException {
+    if (mount != null) {
+      mount.close();
+    }
+  }
+
+  private static String onHome(String directory, String script) throws IOException {
+    Process shell =
+        new ProcessBuilder("bash", "-ec", script)
+            .directory(Files.createDirectories(mount.file(directory)).toFile())
+            .redirectErrorStream(true)
+            .start();
+    return new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  }
+
+  /** Returns a task that has run a script after its checkpoint {@code a}. */
+  private static TestMount.Task afterCheckpoint(String directory, String script)
+      throws IOException {
+    TestMount.Task task =
+        mount.start("beta", "cd " + directory + "; read; { " + script + "\n} 2>/dev/null");
+    assertThat(task.resume("a", false)).isNull();
+    task.proceed();
+    assertThat(task.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    return task;
+  }
+
+  private static String randomChanges(SplittableRandom random) {
+    List<String> names = List.of("a", "b", "c", "d/a", "d/b", "e/a");
+    List<String> changes =
+        List.of(
+            "seq N >A",
+            "seq N >>A",
+            "seq N 1<>A",
+            "truncate -s N A",
+            "rm A",
+            "mv -T A B",
+            "mkdir e",
+            "rmdir e",
+            "rmdir d",
+            "ln -sT nowhere A",
+            "chmod 600 A",
+            "touch -c A",
+            "fallocate -p -l N A");
+    return Stream.generate(
+            () ->
+                changes
+                    .get(random.nextInt(changes.size()))
+                    .replace("A", names.get(random.nextInt(names.size())))
+                    .replace("B", names.get(random.nextInt(names.size())))
+                    .replace("N", Integer.toString(1 + random.nextInt(3000))))
+        .limit(60)
+        .collect(Collectors.joining("\n"));
+  }
+
+  @Test
+  void randomChangesAreUndoneAlsoByANewFileServer() throws IOException {
+    for (int seed = 0; seed < 5; seed++) {
+      String directory = "random-" + seed;
+      String before = onHome(directory, "mkdir d; seq 2000 | tee a d/a >b; ln -s a c; " + DESCRIBE);
+      TestMount.Task task = afterCheckpoint(directory, randomChanges(new SplittableRandom(seed)));
+      assertThat(onHome(directory, DESCRIBE)).isNotEqualTo(before);
+      if (seed == 0) {
+        mount.restartHome(true);
+      }
+      assertThat(task.resume("a", true)).isNull();
+      assertThat(onHome(directory, DESCRIBE)).as("seed %d", seed).isEqualTo(before);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "foreign | echo 1 >>a                 | echo 2 >>a  | another program has also changed",
+        "filled  | mkdir d                    | touch d/x   | another program has also changed",
+        "revived | rm a                       | echo new >a | another program has also changed",
+        "large   | seq 300000 >a; echo 1 >a   | :           | more than mosd.files.rollback-bytes",
+        "renamed | mkdir d; mv d e            | :           | renamed the directory",
+        "linked  | ln a b                     | :           | hard link"
+      })
+  void nothingIsUndoneUnlessEverythingCanBe(
+      String directory, String script, String other, String reason) throws IOException {
+    onHome(directory, "echo 0 >a");
+    TestMount.Task task = afterCheckpoint(directory, "echo mine >own; " + script);
+    String left = onHome(directory, other + "; " + DESCRIBE);
+
+    assertThat(task.resume("a", true)).contains(reason);
+    assertThat(onHome(directory, DESCRIBE)).isEqualTo(left);
+    assertThat(task.resume("b", true)).contains("record of its changes is gone");
+  }
+}

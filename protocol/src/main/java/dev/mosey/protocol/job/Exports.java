@@ -1,0 +1,66 @@
+package dev.mosey.protocol.job;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The directories of the submitter's machine that a job sees on every host. All paths are absolute
+ * and, except for {@code homeAlias}, free of symbolic links.
+ *
+ * @param home the submitter's home directory, or null if it is not exported
+ * @param homeAlias the value of {@code HOME} if that is another path to {@code home}, or null
+ * @param workingDirectory the job's directory if it is exported, or null
+ * @param named the directories that the submitter named with {@code --files}
+ * @param revealed the paths that are normally hidden and that the submitter has named
+ * @param uid the submitter's user id on that machine
+ * @param gid the submitter's group id there
+ * @param machine identifies the machine, whose job records could be opened on another one
+ * @param platform which hosts can run the programs in these directories
+ * @param toPartners whether nodes of partner clusters may mount them
+ */
+@JsonInclude(JsonInclude.Include.NON_EMPTY)
+public record Exports(
+    String home,
+    String homeAlias,
+    String workingDirectory,
+    List<String> named,
+    List<String> revealed,
+    long uid,
+    long gid,
+    String machine,
+    Platform platform,
+    boolean toPartners) {
+
+  /** Replaces absent lists with empty ones. */
+  public Exports {
+    named = named == null ? List.of() : List.copyOf(named);
+    revealed = revealed == null ? List.of() : List.copyOf(revealed);
+  }
+
+  /**
+   * What a machine offers to programs that were built elsewhere.
+   *
+   * @param architecture such as {@code amd64}
+   * @param glibc the version of the GNU C library, such as {@code 2.36}; null for another library
+   */
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  public record Platform(String architecture, String glibc) {}
+
+  /** Returns the exported directories, without those that lie inside another. */
+  public List<String> directories() {
+    return outermost(Stream.concat(Stream.ofNullable(home), named.stream()).toList());
+  }
+
+  /** Returns the directories for a host that already shares the working directory. */
+  public List<String> namedDirectories() {
+    return outermost(named);
+  }
+
+  private static List<String> outermost(List<String> paths) {
+    return paths.stream()
+        .filter(path -> paths.stream().noneMatch(other -> path.startsWith(other + "/")))
+        .distinct()
+        .toList();
+  }
+}

@@ -101,6 +101,7 @@ public final class Bench {
     all.put("start", quick -> StartBench.run(cluster(), quick));
     all.put("typed", quick -> TypedBench.run(cluster(), quick));
     all.put("pipe", quick -> PipeBench.run(distribution, quick));
+    all.put("files", quick -> FilesBench.run(distribution, quick));
     all.put("throughput", quick -> ThroughputBench.run(cluster(), quick));
     all.put("moves", quick -> MovesBench.run(cluster(), distribution, quick, moves));
     all.put("live", quick -> LiveBench.run(cluster(), distribution, quick, moves));

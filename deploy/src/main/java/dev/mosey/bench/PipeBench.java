@@ -27,7 +27,7 @@ final class PipeBench implements AutoCloseable {
   private static final int ROUNDS = 5;
   private static final long BYTES = 500_000_000;
   private static final long QUICK_BYTES = 20_000_000;
-  private static final Path SSHD = Path.of("/usr/sbin/sshd");
+  private static final int SSH_PORT = 2222;
 
   private final Path distribution;
   private final Path directory;
@@ -95,33 +95,12 @@ final class PipeBench implements AutoCloseable {
 
   /** A server with keys of its own on beta; what is typed on alpha to run a program there. */
   private Optional<String> ssh() throws IOException {
-    if (!Files.isExecutable(SSHD)) {
+    if (!Files.isExecutable(SshServer.PROGRAM)) {
       return Optional.empty();
     }
-    Files.createDirectories(Path.of("/run/sshd"));
-    for (String key : List.of("host", "user")) {
-      type("alpha", "ssh-keygen -q -t ed25519 -N '' -f " + directory.resolve(key));
-    }
-    Path settings = directory.resolve("sshd");
-    Files.writeString(
-        settings,
-        """
-        Port 2222
-        ListenAddress %2$s
-        HostKey %1$s/host
-        AuthorizedKeysFile %1$s/user.pub
-        PidFile %1$s/sshd.pid
-        StrictModes no
-        UsePAM no
-        PasswordAuthentication no
-        """
-            .formatted(directory, networks.address("beta")));
-    type("beta", SSHD + " -f " + settings);
+    type("beta", SshServer.prepare(directory, networks.address("beta"), SSH_PORT));
     return Optional.of(
-        "ssh -p 2222 -i %1$s/user -o UserKnownHostsFile=%1$s/known -o StrictHostKeyChecking=no"
-                .formatted(directory)
-            + " -o LogLevel=ERROR "
-            + networks.address("beta"));
+        "ssh " + SshServer.clientOptions(directory, SSH_PORT) + " " + networks.address("beta"));
   }
 
   /** Types a line on a machine; returns what it prints. */

@@ -1,0 +1,247 @@
+package dev.mosey.bench;
+
+import com.sun.security.auth.module.UnixSystem;
+import dev.mosey.demo.CleanUp;
+import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.MachineNodes;
+import dev.mosey.machines.SeparateMachines;
+import dev.mosey.protocol.image.Trees;
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Runs the same work on the home's disk, through Mosey's mount on another machine, and through
+ * sshfs over ssh, in turns. Each piece of work times itself.
+ */
+final class FilesBench implements AutoCloseable {
+  private static final String NAME = "files";
+  private static final Path NUMPY = Path.of("/usr/lib/python3/dist-packages/numpy");
+  private static final List<String> MACHINES = List.of("alpha", "beta");
+  private static final String LOOPBACK = "127.0.0.1";
+
+  /** Both peers reach the home under this address, at which only the proxy listens. */
+  private static final String DELAYED = "127.0.0.2";
+
+  /** Keeps the work apart from the start of its task, which has its own row. */
+  private static final String SETTLE = "sleep 0.3\n";
+
+  /**
+   * One row of the benchmark.
+   *
+   * @param prepare runs on the home before each sample, with {@code $new} an unused name
+   * @param localRatio the goal relative to the local disk; 0 if the goal is to beat sshfs
+   */
+  private record Work(String name, String prepare, String command, double localRatio) {}
+
+  private static final List<Work> WORK =
+      List.of(
+          new Work(
+              "warm numpy, 1 s of work",
+              ":",
+              "/usr/bin/python3 -c 'import numpy, time\nend = time.process_time() + 1\n"
+                  + "while time.process_time() < end: pass'",
+              1.1),
+          new Work("warm git status", ":", "git -C tree-$way status", 1.5),
+          new Work(
+              "cold import numpy",
+              "mkdir $new; cp -a numpy $new",
+              "cd $new; /usr/bin/python3 -c 'import numpy'",
+              0),
+          new Work("unpack 2,000 files", "mkdir $new", "tar xof tree.tar -C $new", 0),
+          new Work("read large file", "touch large", "dd if=large of=/dev/null bs=1M", 0),
+          new Work(
+              "write large file",
+              "rm -f written",
+              "dd if=/dev/zero of=written bs=1M count=$mebibytes",
+              0));
+
+  private final Path directory = Files.createTempDirectory("mosey-bench-");
+  private final SeparateMachines machines;
+  private final List<DelayProxy> proxies = new ArrayList<>();
+  private final CleanUp cleanUp = new CleanUp(this::end);
+  private final boolean isQuick;
+  private final int mebibytes;
+  private int lastName;
+
+  private FilesBench(Path distribution, boolean isQuick) throws IOException {
+    this.machines = new SeparateMachines(directory.resolve("machines"), distribution, MACHINES);
+    this.isQuick = isQuick;
+    this.mebibytes = isQuick ? 16 : 1024;
+  }
+
+  static List<Figure> run(Path distribution, boolean isQuick) throws Exception {
+    boolean isPossible =
+        new UnixSystem().getUid() == 0
+            && Stream.of(NUMPY, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
+                .allMatch(Files::exists);
+    if (!isPossible) {
+      return List.of(Figure.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
+    }
+    List<Figure> figures = new ArrayList<>();
+    for (Duration delay : List.of(Duration.ZERO, Duration.ofMillis(1))) {
+      try (FilesBench bench = new FilesBench(distribution, isQuick)) {
+        bench.start(delay);
+        figures.addAll(bench.measure(delay.isZero() ? "" : " +1 ms"));
+      }
+    }
+    return figures;
+  }
+
+  private void start(Duration delay) throws IOException, InterruptedException {
+    List<Integer> ports = freePorts(5);
+    int sshPort = ports.getLast();
+    String address = delay.isZero() ? LOOPBACK : DELAYED;
+    for (int port : delay.isZero() ? List.<Integer>of() : ports) {
+      proxies.add(
+          new DelayProxy(
+              new InetSocketAddress(DELAYED, port),
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+              delay));
+    }
+    ProcessBuilder nodes = new ProcessBuilder();
+    nodes.environment().putAll(Map.of("MOSD_HOST", address, "MOSD_BIND_HOST", LOOPBACK));
+    MachineNodes.start(machines, nodes, ports.subList(0, 4));
+    onHome(
+        """
+        mkdir work; cd work; cp -a %s .; /usr/bin/python3 -m compileall -q numpy
+        mkdir tree; cd tree
+        for d in $(seq 100); do mkdir $d; for f in $(seq 20); do seq $((d * f)) >$d/$f; done; done
+        tar cf ../tree.tar .; git init -q; git add .
+        git -c user.name=u -c user.email=u@x commit -qm .
+        cd ..; head -c %d /dev/zero >large
+        for way in local mosey sshfs; do cp -a tree tree-$way; done
+        """
+            .formatted(NUMPY, (long) mebibytes << 20));
+    Path work = machines.file("alpha", SeparateMachines.HOME.resolve("work"));
+    outside(SshServer.prepare(directory, LOOPBACK, sshPort));
+    outside(
+        "mkdir sshfs; sshfs -o uid=0,gid=0 %s %s:%s sshfs"
+            .formatted(SshServer.clientOptions(directory, sshPort), address, work));
+  }
+
+  private static List<Integer> freePorts(int count) throws IOException {
+    try (ServerSocket socket = new ServerSocket(0)) {
+      List<Integer> ports = new ArrayList<>(count > 1 ? freePorts(count - 1) : List.of());
+      ports.add(socket.getLocalPort());
+      return ports;
+    }
+  }
+
+  private List<Figure> measure(String suffix) throws IOException, InterruptedException {
+    List<Figure> figures = new ArrayList<>();
+    long first = onHomeTimed("mosrun -r beta true");
+    figures.add(new Figure(NAME, "first task, new mount" + suffix, first / 1e6, "ms", null, 1));
+    for (Work work : WORK) {
+      System.err.println("bench: " + work.name() + suffix);
+      boolean isWarm = work.localRatio() > 0;
+      Map<String, Measurements> times = new LinkedHashMap<>();
+      for (int round = isWarm ? -2 : 0; round < (isQuick ? 1 : isWarm ? 7 : 3); round++) {
+        // Warm rows are compared with the local disk, and sshfs takes seconds for them.
+        for (String way :
+            List.of("local", "mosey", "sshfs").subList(0, isWarm && round > 0 ? 2 : 3)) {
+          double millis = sample(work, way);
+          if (round >= 0) {
+            times.computeIfAbsent(way, unused -> new Measurements()).add(millis);
+          }
+        }
+      }
+      double goal =
+          isWarm ? work.localRatio() * times.get("local").median() : times.get("sshfs").median();
+      times.forEach((way, all) -> figures.add(figure(work.name() + suffix, way, all, goal)));
+    }
+    Map<String, Measurements> starts =
+        Map.of("plain", new Measurements(), "mosey", new Measurements());
+    for (int round = 0; round < (isQuick ? 5 : 61); round++) {
+      starts.get("plain").add(onHomeTimed("mosrun --files local --cwd / -r beta true") / 1e6);
+      starts.get("mosey").add(onHomeTimed("mosrun -r beta true") / 1e6);
+    }
+    for (String way : List.of("plain", "mosey")) {
+      figures.add(
+          figure("start a task" + suffix, way, starts.get(way), starts.get("plain").median() + 10));
+    }
+    return figures;
+  }
+
+  private static Figure figure(String name, String way, Measurements all, double goal) {
+    String aim = way.equals("mosey") ? "< " + Math.round(goal) : null;
+    return new Figure(NAME, name + ": " + way, all.median(), "ms", aim, all.count());
+  }
+
+  private double sample(Work work, String way) throws IOException, InterruptedException {
+    String variables = "new=new-%d way=%s mebibytes=%d\n".formatted(++lastName, way, mebibytes);
+    Path script = machines.file("alpha", SeparateMachines.HOME.resolve("work/" + lastName + ".sh"));
+    machines.give(Files.writeString(script, variables + SETTLE + timed(work.command())));
+    onHome(variables + "cd work; " + work.prepare() + "; sync");
+    String run = "bash " + script.getFileName();
+    String nanos =
+        switch (way) {
+          case "local" -> onHome("cd work; " + run);
+          case "mosey" -> onHome("cd work; mosrun -r beta " + run);
+          default -> outside("cd sshfs; " + run);
+        };
+    return Long.parseLong(nanos) / 1e6;
+  }
+
+  private static String timed(String command) {
+    return "set -e; start=${EPOCHREALTIME/[.,]/}\n{ "
+        + command
+        + "\n} >/dev/null\necho $((${EPOCHREALTIME/[.,]/} - start))000\n";
+  }
+
+  private long onHomeTimed(String command) throws IOException, InterruptedException {
+    return Long.parseLong(onHome("cd work; " + timed(command)));
+  }
+
+  private String onHome(String script) throws IOException, InterruptedException {
+    return output(machines.command("alpha", SeparateMachines.HOME, "bash", "-ec", script));
+  }
+
+  private String outside(String script) throws IOException, InterruptedException {
+    return output(List.of("bash", "-ec", script));
+  }
+
+  private String output(List<String> command) throws IOException, InterruptedException {
+    Path output = directory.resolve("output");
+    Path errors = directory.resolve("errors");
+    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+    builder
+        .redirectInput(new File("/dev/null"))
+        .redirectOutput(output.toFile())
+        .redirectError(errors.toFile());
+    if (builder.start().waitFor() != 0) {
+      throw new DemoFailure(command.getLast() + ": " + Files.readString(errors).strip());
+    }
+    return Files.readString(output).strip();
+  }
+
+  private void end() {
+    try {
+      machines.close();
+      outside("! mountpoint -q sshfs || umount sshfs; [ ! -e sshd.pid ] || kill $(cat sshd.pid)");
+      for (DelayProxy proxy : proxies) {
+        proxy.close();
+      }
+      Trees.delete(directory);
+    } catch (IOException | DemoFailure e) {
+      System.err.println("bench: cannot remove " + directory + ": " + e.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    cleanUp.close();
+  }
+}

@@ -1,0 +1,41 @@
+package dev.mosey.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** An sshd with keys of its own, as the peer of a benchmark. */
+final class SshServer {
+  static final Path PROGRAM = Path.of("/usr/sbin/sshd");
+
+  private SshServer() {}
+
+  /** Writes the settings, and returns the shell command that creates the keys and starts it. */
+  static String prepare(Path directory, String address, int port) throws IOException {
+    Files.createDirectories(Path.of("/run/sshd"));
+    Files.writeString(
+        directory.resolve("sshd"),
+        """
+        Port %3$d
+        ListenAddress %2$s
+        HostKey %1$s/host
+        AuthorizedKeysFile %1$s/user.pub
+        PidFile %1$s/sshd.pid
+        StrictModes no
+        UsePAM no
+        PasswordAuthentication no
+        Subsystem sftp internal-sftp
+        """
+            .formatted(directory, address, port));
+    return ("for key in host user; do ssh-keygen -q -t ed25519 -N '' -f %1$s/$key; done;"
+            + " %2$s -f %1$s/sshd")
+        .formatted(directory, PROGRAM);
+  }
+
+  /** Returns the options with which {@code ssh} and {@code sshfs} log in. */
+  static String clientOptions(Path directory, int port) {
+    return ("-p %2$d -o IdentityFile=%1$s/user -o UserKnownHostsFile=%1$s/known"
+            + " -o StrictHostKeyChecking=no -o LogLevel=ERROR")
+        .formatted(directory, port);
+  }
+}

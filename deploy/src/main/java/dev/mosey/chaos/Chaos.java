@@ -86,7 +86,11 @@ public final class Chaos {
     this.trouble = new Trouble(nodes, doors, ground, options);
     Path log = directory.resolve("witness");
     this.crowd =
-        new Crowd(doors, new Crowd.Place(log, script, jar, files, home), trouble::killed, options);
+        new Crowd(
+            doors,
+            new Crowd.Place(log, script, jar, files, home, ground.homeDirectories()),
+            trouble::killed,
+            options);
   }
 
   private static String settings(Options options, Database database) {

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
 
 /** Gives each node its own machine, network and disk, as far as this system allows. */
 final class ChaosTestbed implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
+  private static final int EXPORTING_NODES = 2;
   private static final int PORT = 7520;
   private static final int HTTP_PORT = 7521;
 
@@ -107,6 +109,16 @@ final class ChaosTestbed implements AutoCloseable {
 
   boolean hasMachines() {
     return hasMachines;
+  }
+
+  /** Returns the home directories that other nodes mount. Each needs a JVM on every host. */
+  Map<String, Path> homeDirectories() {
+    return places.keySet().stream()
+        .filter(node -> hasMachines && machines.hasFuse())
+        .sorted()
+        .limit(EXPORTING_NODES)
+        .collect(
+            Collectors.toMap(node -> node, node -> machines.file(node, SeparateMachines.HOME)));
   }
 
   /** Lets the nodes write to a directory below the shared one. */

@@ -6,6 +6,7 @@ import dev.mosey.chaos.Witness.Kind;
 import dev.mosey.chaos.Witness.Line;
 import dev.mosey.chaos.Witness.Word;
 import dev.mosey.demo.DemoFailure;
+import dev.mosey.machines.SeparateMachines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Submits work without end, and remembers what was acknowledged. A request whose outcome is unknown
@@ -68,6 +70,8 @@ final class Crowd implements Runnable {
           Kind.RESTART,
           Kind.FAILING,
           Kind.FILES);
+
+  private static final List<Kind> MOUNTING_KINDS = List.of(Kind.MOUNTED, Kind.MOUNTED_LIVE);
 
   /** Of one that fails while its host's disk is full: until it has been elsewhere. */
   private static final int RETRIES_MANY = 1_000;
@@ -144,8 +148,10 @@ final class Crowd implements Runnable {
    * @param jar with the program
    * @param image with the script, for those that bring it along
    * @param home from where those are submitted, and where their files come back to
+   * @param homeDirectories the user's own directory on the nodes that export it
    */
-  record Place(Path log, Path script, Path jar, Path image, Path home) {}
+  record Place(
+      Path log, Path script, Path jar, Path image, Path home, Map<String, Path> homeDirectories) {}
 
   /** A file that a node was given. */
   private record Sent(ChaosNode node, Path file) {}
@@ -162,7 +168,11 @@ final class Crowd implements Runnable {
 
   /** The lines of the file that came back from this process; nothing if none did. */
   Optional<List<String>> leftBehind(String id) {
-    Path file = place.home.resolve(id + Witness.LEFT_BEHIND);
+    Wanted task = wanted.get(id);
+    boolean isMounted = task != null && MOUNTING_KINDS.contains(task.kind());
+    Path directory =
+        isMounted ? place.homeDirectories.get(id.substring(0, id.indexOf('.'))) : place.home;
+    Path file = directory.resolve(id + Witness.LEFT_BEHIND);
     try {
       return Files.exists(file) ? Optional.of(Files.readAllLines(file)) : Optional.empty();
     } catch (IOException e) {
@@ -265,6 +275,11 @@ final class Crowd implements Runnable {
                 ? List.of("sh", "-c", brought, "sh")
                 : List.of("sh", place.script.toString()));
     command.addAll(arguments);
+    if (MOUNTING_KINDS.contains(kind)) {
+      String file = "\"$MOSEY_ID\"" + Witness.LEFT_BEHIND;
+      command.addAll(0, List.of("sh", "-c", ": >" + file + "; exec \"$@\" >>" + file, "sh"));
+      request.put("cwd", SeparateMachines.HOME.toString());
+    }
     request.put("command", command);
     switch (kind) {
       case CHECKPOINT -> {
@@ -273,11 +288,13 @@ final class Crowd implements Runnable {
           request.put("checkpoint_seconds", 1);
         }
       }
-      case LIVE -> {
+      case LIVE, MOUNTED_LIVE -> {
+        request.put("not", kind == Kind.LIVE ? List.of() : List.of(wish.node.name()));
+        command.addAll(0, List.of("env", "LIVE=yes"));
         request.put("move", "live");
         request.put("checkpoint_seconds", 1);
       }
-      case RESTART -> request.put("move", "restart");
+      case RESTART, MOUNTED -> request.put("move", "restart");
       case ONCE -> {
         request.put("move", "never");
         request.put("node_loss", "fail");
@@ -318,8 +335,13 @@ final class Crowd implements Runnable {
     int size = random.nextDouble() < ARRAYS_SHARE ? 3 + random.nextInt(3) : 1;
     boolean regretted = random.nextDouble() < CANCELLED_SHARE;
     String after = random.nextDouble() < AFTER_SHARE ? newest : null;
-    Kind kind = KINDS.get(random.nextInt(KINDS.size()));
-    return new Wish(key, doors.any(), kind, steps, size, regretted, after);
+    ChaosNode node = doors.any();
+    List<Kind> kinds =
+        !place.homeDirectories.containsKey(node.name())
+            ? KINDS
+            : Stream.concat(KINDS.stream(), MOUNTING_KINDS.stream()).toList();
+    Kind kind = kinds.get(random.nextInt(kinds.size()));
+    return new Wish(key, node, kind, steps, size, regretted, after);
   }
 
   private void take(Wish wish) {

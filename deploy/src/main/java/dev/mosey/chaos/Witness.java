@@ -17,7 +17,9 @@ final class Witness {
    * one that saves may still have it for a second, when it was killed for its lease and is in a
    * write to a disk that waits. Asked to leave where it can save, it does so between two steps; on
    * a full disk it can't, and stays. Each line of output says which incarnation has written it; one
-   * that can't be written is a failure. A fourth argument is the status with which it fails.
+   * that can't be written is a failure. A fourth argument is the status with which it fails. A live
+   * job takes its lock only briefly in each step, because it cannot be checkpointed while it holds
+   * one.
    */
   static final String SCRIPT =
       """
@@ -36,13 +38,19 @@ final class Witness {
       [ -z "${MOSEY_CHECKPOINT_DIR:-}" ] || { dying=1; trap 'leave=1' TERM; }
       step=1
       [ ! -e "${MOSEY_CHECKPOINT_DIR:-}/step" ] || read -r step <"$MOSEY_CHECKPOINT_DIR/step"
-      exec 9>"$log.$MOSEY_ID"
-      flock -w "$dying" 9 || [ -n "$leave" ] || say twice 0
+      if [ -z "${LIVE:-}" ]; then
+        exec 9>"$log.$MOSEY_ID"
+        flock -w "$dying" 9 || [ -n "$leave" ] || say twice 0
+      fi
       say start "$step"
       while [ "$step" -le "$steps" ]; do
         if [ -n "$leave" ] && saved; then
           say left "$step"
           exit 85
+        fi
+        if [ -n "${LIVE:-}" ]; then
+          flock -n -E 99 "$log.$MOSEY_ID" sleep 0.03
+          [ $? != 99 ] || say twice 0
         fi
         sleep "$pause" 9>&-
         say step "$step"
@@ -83,7 +91,11 @@ final class Witness {
     /** Fails whenever it has come to its end, and is tried again. */
     FAILING,
     /** Is brought to its host itself, and its output is a file that is brought back. */
-    FILES
+    FILES,
+    /** Writes its output to its home's disk, through a mount if it runs elsewhere. */
+    MOUNTED,
+    /** Is live and appends to a file of its home from other nodes, so a loss needs a rollback. */
+    MOUNTED_LIVE
   }
 
   /** What happened to an incarnation. */

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>three nodes form a cluster;
  *   <li>a pipeline of standard tools, which knows nothing of it, crosses all three;
- *   <li>an array of commands compresses and hashes the JDK's own files; half way the node with the
- *       pipeline is killed with -9, and the pipeline goes on from its last checkpoint;
+ *   <li>an array of commands compresses and hashes files that only alpha has; half way the node
+ *       with the pipeline is killed with -9, and the pipeline goes on from its last checkpoint;
  *   <li>a java program of several tasks starts on one node while the other takes no guests, and
  *       spreads when it does;
  *   <li>every result is compared with what is known of it.
@@ -48,7 +48,7 @@ public final class Demo {
   private Demo(DemoCluster cluster, boolean onTerminal) {
     this.cluster = cluster;
     this.shell = cluster.shell();
-    this.directory = cluster.shared();
+    this.directory = cluster.workingDirectory();
     this.onTerminal = onTerminal;
   }
 
@@ -146,7 +146,7 @@ public final class Demo {
                 "sh",
                 "-c",
                 DemoWork.PIPELINE + "; until [ -e \"$0\" ]; do sleep 0.1; done",
-                killed().toString())
+                killed().getFileName().toString())
             .strip();
     await("the pipeline to run", () -> state(id).equals("running"), this::running);
     say(id + ": seq | xz | xz -d | sha256sum, again and again, on " + host(id));
@@ -180,6 +180,8 @@ public final class Demo {
                 "1-" + BOARDS,
                 "--on",
                 "alpha,beta",
+                "--cwd",
+                "/",
                 "--jar",
                 cluster.onNodes(examples).toString(),
                 "--class",
@@ -205,8 +207,12 @@ public final class Demo {
   }
 
   private String loseANode(List<Path> files) throws IOException, InterruptedException {
-    Path lines = directory.resolve("files");
-    Files.write(lines, files.stream().map(cluster::onNodes).map(Path::toString).toList());
+    List<String> inputs = new ArrayList<>();
+    for (Path file : files) {
+      inputs.add("input-" + (inputs.size() + 1));
+      Files.copy(file, directory.resolve(inputs.getLast()));
+    }
+    Files.write(directory.resolve("files"), inputs);
     String id =
         shell
             .run(
@@ -219,15 +225,15 @@ public final class Demo {
                 "--lease",
                 "5s",
                 "--each-line",
-                lines.toString(),
+                "files",
                 "--",
                 "sh",
                 "-c",
-                DemoWork.COMPRESS,
+                DemoWork.COMPRESS + " >\"$1.sha256\"",
                 "sh",
                 "{}")
             .strip();
-    say(id + ": " + files.size() + " files of the JDK are compressed and hashed");
+    say(id + ": " + files.size() + " files in alpha's directory are compressed and hashed");
     await(
         "half of the files",
         () ->
@@ -253,7 +259,8 @@ public final class Demo {
       String pipeline,
       String compressing,
       List<Path> files,
-      Map<Path, String> expected) {
+      Map<Path, String> expected)
+      throws IOException {
     say("comparing every result");
     int wrong = 0;
     for (int task = 1; task <= BOARDS; task++) {
@@ -268,7 +275,11 @@ public final class Demo {
     }
     for (int i = 0; i < files.size(); i++) {
       String id = compressing + "." + (i + 1);
-      wrong += check(id, shell.run("mosq", "logs", id).strip(), expected.get(files.get(i)));
+      wrong +=
+          check(
+              id,
+              Files.readString(directory.resolve("input-" + (i + 1) + ".sha256")).strip(),
+              expected.get(files.get(i)));
     }
     clearProgress();
     List<String> jobs = Stream.of(pipeline, compressing, boards).filter(Objects::nonNull).toList();

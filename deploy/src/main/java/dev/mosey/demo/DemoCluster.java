@@ -20,7 +20,8 @@ final class DemoCluster implements AutoCloseable {
   private final Path directory;
   private final SeparateMachines machines;
   private final String unavailable;
-  private final Path shared;
+  private final boolean sharesNothing;
+  private final Path workingDirectory;
   private final Shell shell;
   private final CleanUp cleanUp;
 
@@ -28,20 +29,24 @@ final class DemoCluster implements AutoCloseable {
   DemoCluster(Path distribution, Path directory) throws IOException, InterruptedException {
     this.directory = directory;
     this.machines = new SeparateMachines(directory.resolve("machines"), distribution, NAMES);
-    this.shared = machines.share(directory.resolve("shared"));
     this.unavailable = machines.unavailable();
+    this.sharesNothing = unavailable == null && machines.hasFuse();
+    Path inside =
+        sharesNothing ? SeparateMachines.HOME : machines.share(directory.resolve("shared"));
+    this.workingDirectory = sharesNothing ? machines.file("alpha", inside) : inside;
     Path programs = distribution.resolve("bin");
     this.shell =
         unavailable == null
-            ? new Shell(programs, machines.command("alpha", shared), shared, Map.of())
-            : new Shell(programs, shared, Shell.placesIn(directory));
+            ? new Shell(programs, machines.command("alpha", inside), workingDirectory, Map.of())
+            : new Shell(programs, workingDirectory, Shell.placesIn(directory));
     this.cleanUp = new CleanUp(this::stop);
   }
 
   /** Describes where the nodes run. */
   String description() {
     return unavailable == null
-        ? "three simulated machines that share one directory"
+        ? "three simulated machines that share "
+            + (sharesNothing ? "no files" : "one directory (no FUSE here)")
         : "this machine (no separate machines: " + unavailable + ")";
   }
 
@@ -59,23 +64,20 @@ final class DemoCluster implements AutoCloseable {
     MachineNodes.start(machines, new ProcessBuilder(), List.copyOf(ports));
   }
 
-  /** Runs commands on alpha, in the shared directory. */
+  /** Runs commands on alpha, in the working directory. */
   Shell shell() {
     return shell;
   }
 
-  Path shared() {
-    return shared;
+  /** Returns where the caller finds the directory in which jobs are submitted. */
+  Path workingDirectory() {
+    return workingDirectory;
   }
 
-  /** Returns the path under which the nodes see a file of this JDK or of the distribution. */
+  /** Returns the path under which the nodes see a file of the distribution. */
   Path onNodes(Path file) {
-    Path jdk = Path.of(System.getProperty("java.home"));
-    if (unavailable != null) {
-      return file;
-    }
-    return file.startsWith(jdk)
-        ? SeparateMachines.JDK.resolve(jdk.relativize(file))
+    return unavailable != null
+        ? file
         : SeparateMachines.DISTRIBUTION.resolve(
             Path.of(System.getProperty("mosey.home")).relativize(file));
   }

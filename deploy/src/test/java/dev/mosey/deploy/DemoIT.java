@@ -37,7 +37,7 @@ class DemoIT {
       assertThat(said.status()).as("%s%n%s", said.out(), said.err()).isZero();
       List<String> lines = said.out().lines().toList();
       assertThat(said.err()).isEmpty();
-      assertThat(lines.getFirst()).contains("on three simulated machines");
+      assertThat(lines.getFirst()).contains("on three simulated machines that share no files");
       assertThat(lines).anyMatch(line -> line.contains("3 nodes are up: alpha, beta, gamma"));
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with -9"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");

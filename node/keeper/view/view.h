@@ -1,4 +1,4 @@
-/* What the files of mosd-view share, and how mosd-live talks to a mount. mosd-view.c describes the program. */
+/* Shared declarations of mosd-view, and the ioctl that mosd-live sends to a mount. mosd-view.c describes the program. */
 #ifndef MOSEY_VIEW_H
 #define MOSEY_VIEW_H
 

@@ -39,7 +39,7 @@ public record Exports(
   }
 
   /**
-   * What a machine offers to programs that were built elsewhere.
+   * The CPU architecture and C library of a machine, which limit the programs it can run.
    *
    * @param architecture such as {@code amd64}
    * @param glibc the version of the GNU C library, such as {@code 2.36}; null for another library

@@ -14,7 +14,7 @@ public enum StayReason {
   NOT_SETTLED("it starts or moves already"),
   /** It is kept from running, and moves for that reason or not at all. */
   FOR_OWNER("it stands still while the owner of its node needs that, and moves away after a while"),
-  /** It has come back because it mostly waited for files. */
+  /** The task migrated to its home because remote file access dominated its run time. */
   NEAR_FILES("it has returned to its home because it mostly waited for files elsewhere"),
   /** Minimum residency. */
   RESIDENT_TOO_SHORT("it has come here less than the residency ago"),

@@ -15,7 +15,7 @@ public final class CachePolicy {
 
   private CachePolicy() {}
 
-  /** What a mount tells the home when a task opens a file. */
+  /** The ways in which a mount involves the home when a task opens a file. */
   public enum Opening {
     /** Wait for the home, which checks the file and sends its first chunk. */
     ASK,

@@ -11,7 +11,7 @@ public final class ExportRules {
   /** The most directories that one job can name. */
   public static final int NAMED_MAX = 16;
 
-  /** A task always sees the host's own. */
+  /** These trees are never exported, so a task always uses the host's copies. */
   private static final List<String> SYSTEM_TREES =
       List.of("/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/sbin", "/sys");
 
@@ -20,7 +20,7 @@ public final class ExportRules {
       Set.of("/", "/run", "/tmp", "/usr", "/usr/bin", "/usr/lib", "/var", "/var/lib", "/var/tmp");
 
   /**
-   * What a node says about its ability to mount the files of others.
+   * A node's report on whether it can mount the files of other nodes.
    *
    * @param protocol the version of its file protocol
    * @param obstacle why it cannot mount anything, with the fix if one is known; or null
@@ -36,7 +36,7 @@ public final class ExportRules {
 
   /** Returns whether a path is one of the directories or lies below one. */
   public static boolean isWithinAny(String path, List<String> directories) {
-    return directories.stream().anyMatch(directory -> ExportScope.isWithin(path, directory));
+    return ExportScope.isWithinAny(path, directories);
   }
 
   /**

@@ -62,7 +62,7 @@ public final class ExportScope {
     return hidden;
   }
 
-  private static boolean isWithinAny(String path, List<String> roots) {
+  static boolean isWithinAny(String path, List<String> roots) {
     for (String root : roots) {
       if (isWithin(path, root)) {
         return true;

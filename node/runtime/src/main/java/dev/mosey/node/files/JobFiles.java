@@ -10,7 +10,7 @@ public interface JobFiles {
   JobFiles LOCAL = spec -> CompletableFuture.completedFuture(new Access(null, null));
 
   /**
-   * How a job reaches its files on this node.
+   * The result of preparing a job's files on this node.
    *
    * @param obstacle why the job cannot run here, or null
    * @param mount null if the job needs none

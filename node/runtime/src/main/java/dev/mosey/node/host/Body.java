@@ -95,7 +95,7 @@ interface Body {
   /** It is over and its place may be tidied up; kills without an event what still runs. */
   void discard();
 
-  /** Announces where the next pause takes it; null if that is not known. */
+  /** Sets the target node of the next pause, or null if the pause is not for a migration. */
   default void willMoveTo(NodeName target) {}
 
   /** Returns whether the program waits for its home's files, and so cannot work. */

@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
-/** What {@code mosd-live} or {@code mosd-view} says of the command that it runs; each is a line. */
+/** A status line from {@code mosd-live} or {@code mosd-view} about the command being run. */
 sealed interface LiveAnswer {
   /** It runs, and can be packed. */
   record Up() implements LiveAnswer {}

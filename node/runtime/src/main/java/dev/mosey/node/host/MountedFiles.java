@@ -69,7 +69,7 @@ final class MountedFiles {
         : CompletableFuture.completedFuture(new TaskMount.Result(Outcome.DELIVERED, "", ""));
   }
 
-  /** Returns the exit that counts, given what became of the task's writes. */
+  /** Returns the task's final exit status, which is a failure if the home rejected a write. */
   Exit judge(Exit exit, TaskMount.Result result) {
     boolean hasSucceeded = Verdict.of(exit) == Verdict.GOOD;
     if (result.outcome() == Outcome.WRITE_FAILED) {

@@ -123,12 +123,12 @@ public final class ProcessHost {
       HostMounts mounts,
       Function<Resumption, CompletableFuture<Resumption.Answer>> rollback) {}
 
-  /** What the balancer must know about a guest's use of its home's files. */
+  /** Classifies a guest's access to its home's files for the balancer. */
   public enum FileUse {
     ORDINARY,
-    /** It mostly waits for them. */
+    /** The guest spends most of its time waiting for remote files. */
     WAITING,
-    /** It has returned to its home for that reason. */
+    /** The guest has migrated to its home to avoid that wait. */
     RETURNED
   }
 

@@ -64,7 +64,7 @@ public final class FileService implements AutoCloseable {
     return probe.ability();
   }
 
-  /** Returns what decides the exports of jobs that are submitted here. */
+  /** Returns the planner of exports for jobs that are submitted here. */
   public ExportPlanner planner() {
     return planner;
   }

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** The daemon's view of one mount process, and of the tasks that use it. Thread-safe. */
 public final class HostMount {
-  /** The bodies of an earlier daemon have been adopted by then. */
+  /** A restarted daemon has adopted its predecessor's tasks within this time. */
   private static final long ADOPTION_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final String id;

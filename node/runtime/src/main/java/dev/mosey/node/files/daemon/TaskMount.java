@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
 /** One attempt's use of a mount, from its start until it is released. Thread-safe. */
 public final class TaskMount {
   /**
-   * How the attempt's use of the files has ended.
+   * The final state of the attempt's file access.
    *
    * @param reason explains an outcome other than {@code DELIVERED}
    * @param hiddenPath a hidden path that the attempt has looked up, or ""
@@ -19,7 +19,7 @@ public final class TaskMount {
   public record Result(Outcome outcome, String reason, String hiddenPath) {}
 
   /**
-   * What the attempt has cost so far.
+   * The attempt's file traffic and waiting time so far.
    *
    * @param bytes read from and written to the home
    * @param waitedMillis the time of all requests that had to wait for the home

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** What the mount knows about one file of the home. */
+/** The mount's cached state of one file on the home. */
 final class Inode {
   private static final int DEPTH_MAX = 2048;
 
@@ -39,7 +39,7 @@ final class Inode {
   /** Whether the pages in the kernel may be kept when the file is opened. */
   boolean isCacheCurrent;
 
-  /** How much of the current version the kernel has been given. */
+  /** Bytes of the file's current version that have been passed to the kernel. */
   long deliveredBytes;
 
   /** Null if the home has answered all writes. */

@@ -36,7 +36,7 @@ final class InodeTable {
     this.unwatch = unwatch;
   }
 
-  /** Registers who is told that a file was changed or removed by somebody else. */
+  /** Sets the listener for files whose cached content has become invalid. */
   void onChange(Consumer<Inode> listener) {
     onChange = listener;
   }

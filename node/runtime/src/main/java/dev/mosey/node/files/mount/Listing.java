@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
-/** What the mount knows about the entries of one directory. */
+/** The mount's cached entries of one directory. */
 final class Listing {
   /** One entry as {@code readdir} returns it. The cookie is the position after it. */
   record Item(String name, long cookie, long inode, int type) {}
@@ -48,6 +48,6 @@ final class Listing {
   /** Whether a new scan may use the page. */
   boolean isPageCurrent;
 
-  /** Who waits for the first page; null unless it has been requested. */
+  /** Callbacks for the first page; null unless a request for that page is in flight. */
   List<IntConsumer> waiters;
 }

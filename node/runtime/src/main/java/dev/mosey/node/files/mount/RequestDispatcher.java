@@ -97,7 +97,7 @@ final class RequestDispatcher {
     return writes.hasBuffered() || home.hasDeferred() || handles.hasLocal() || locks.hasWaiters();
   }
 
-  /** Does what was put off in the hope that it could be batched or would become unnecessary. */
+  /** Runs deferred work: buffered writes, delayed opens, lock retries and cache eviction. */
   void tick() {
     writes.sendBuffered();
     home.sendDeferred();

@@ -32,7 +32,7 @@ public final class UndoLog {
   private final long bytesMax;
   private final List<Segment> segments = new ArrayList<>();
 
-  /** What the task has left of each file since the last checkpoint. */
+  /** Each file's attributes after the task's latest change since the last checkpoint. */
   private final Map<FileId, Attributes> versions = new HashMap<>();
 
   private long bytes;

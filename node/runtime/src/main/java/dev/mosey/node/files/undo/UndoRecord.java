@@ -13,7 +13,7 @@ import java.util.List;
  * @param data for {@code DATA}, the bytes to restore; for {@code STATE}, the attributes
  */
 record UndoRecord(Kind kind, String path, long number, long nanos, String text, ByteBuffer data) {
-  /** What undoing the record does. */
+  /** The action that a rollback takes for a record. */
   enum Kind {
     /** Writes the data at the offset. */
     DATA,
@@ -27,9 +27,9 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
     CREATE,
     /** Renames the path to the text. */
     RENAME,
-    /** Nothing. It notes what the task has left at the path, for comparison before a rollback. */
+    /** No action. Stores the path's attributes, so that a rollback can detect other writers. */
     STATE,
-    /** Nothing. A rollback past this record is impossible, for the reason in the text. */
+    /** No action. Prevents a rollback past this record, for the reason in the text. */
     OBSTACLE;
 
     static final List<Kind> ALL = List.of(values());

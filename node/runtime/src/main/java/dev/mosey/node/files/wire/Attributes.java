@@ -3,7 +3,7 @@ package dev.mosey.node.files.wire;
 import dev.mosey.node.files.linux.Flags;
 
 /**
- * What the home reports about a file. Times are nanoseconds since the epoch.
+ * A file's metadata on the home. Times are nanoseconds since the epoch.
  *
  * @param access the {@code R_OK}, {@code W_OK} and {@code X_OK} bits that the user has on the home
  * @param linkTarget the target of a symbolic link; empty for other files

@@ -4,7 +4,7 @@ import dev.mosey.policy.files.ExportScope;
 import java.util.List;
 
 /**
- * Where things are in the namespace of a mount.
+ * The paths of the exports, and of the host files that they cover, in a mount's namespace.
  *
  * @param directories the exported directories, in the order of their indices
  * @param covered the paths at which they are mounted: the directories and their aliases

@@ -2,13 +2,13 @@ package dev.mosey.node.files.wire;
 
 import java.util.List;
 
-/** What became of an attempt's use of the home's files. */
+/** The result of an attempt's access to its home's files. */
 public enum Outcome {
-  /** All of its writes are on the home. */
+  /** The home has applied all of the attempt's writes. */
   DELIVERED,
   /** The home rejected a write, so the task has failed. */
   WRITE_FAILED,
-  /** Its locks or writes may be gone, so the attempt counts as lost. */
+  /** The attempt may have lost locks or writes, so the host reports the attempt as lost. */
   LOST;
 
   public static final List<Outcome> ALL = List.of(values());

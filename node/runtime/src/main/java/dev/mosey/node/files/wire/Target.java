@@ -4,8 +4,7 @@ package dev.mosey.node.files.wire;
  * Names the file of a request.
  *
  * @param handle a handle that has the file open on the home, or 0. It takes precedence.
- * @param path the index of the export, followed by the path below it, such as {@code 0/data/x};
- *     empty if the file has no name any more
+ * @param path the absolute path on the home; empty if the file has no name any more
  * @param id the file that is expected there; another one gives {@code ESTALE}
  */
 public record Target(long handle, String path, FileId id) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What tasks on a mount see when connections, daemons and helpers fail. */
+/** Tests tasks on a mount while connections, daemons and helpers fail. */
 class MountFailuresTest {
   private static final String HOLD_LOCK =
       "exec 9>lock; flock 9; echo locked; read; echo late >>out";

@@ -8,8 +8,6 @@
 /* Between attempts the job runs for 1, 2, 4, ... ms, about a quarter of a second in all: enough for a short transaction. */
 enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
-static const char NOT_STOPPED[] = "a part of it does not stop (it waits for a disk?)";
-
 static const char *stop_once(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
   *is_transient = true;
   const char *why = waits_sample();
@@ -17,8 +15,7 @@ static const char *stop_once(const struct wish *wish, bool carries_locks, struct
   bool is_stopped = stop_all(stopped);
   /* Even if the checkpoint is refused, the interrupted calls must not fail. */
   why = waits_rewind();
-  /* A thread that was traced runs briefly until it has stopped again. */
-  if (!is_stopped || !stop_all(stopped)) {
+  if (!is_stopped || !await_stop()) {
     *is_transient = false;
     return NOT_STOPPED;
   }
@@ -39,5 +36,5 @@ const char *prepare_checkpoint(const struct wish *wish, bool carries_locks, stru
   }
   if (!why) timerfds_prepare(snapshot);
   if (!why) why = deleted_files_replace(snapshot);
-  return why || stop_all(stopped) ? why : NOT_STOPPED;
+  return why;
 }

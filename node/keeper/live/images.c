@@ -279,6 +279,10 @@ static const char *dump_with_all_signals(const struct wish *wish, pid_t root, co
     if (mkdir(directory, 0700) < 0) return because("the checkpoint cannot be written", errno);
     *hidden = hides_memory ? memory_hide(directory) : 0;
     int pending = count_pending_signals();
+    if (!await_stop()) return NOT_STOPPED;
+    discard_stop_signals();
+    waits_hold_signals();
+    if (!await_stop()) return NOT_STOPPED;
     const char *why = dump(wish, root, directory, snapshot);
     if (why || count_pending_signals() == pending) return why;
   }
@@ -397,6 +401,8 @@ const char *image_restore(const struct wish *wish, struct image *image, const in
   }
   if (run_restore(words, wish) != 0) return reason(in(wish->source, "restore.log"), "CRIU could not bring it back");
   *root = only_child();
+  /* CRIU only queues a SIGSTOP. Tracing a process before it has stopped would swallow that signal. */
+  if (!await_stop()) return "the restored job does not stop";
   if (!memory_fill()) return "the job's memory cannot be restored";
   return *root > 0 ? attributes_restore() : "CRIU could not bring it back";
 }

@@ -231,9 +231,7 @@ static const char *bring_back(struct image *image) {
   if (!why && !put_input_back(wish->source, streams[0])) why = "its input can't be put back";
   /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
   if (!why) why = set_last_pid(image->last_pid);
-  if (!why && !stop_all(&image->stopped)) why = "the restored job does not stop";
   if (!why) why = locks_adopt(wish, &image->is_stale);
-  if (!why && !stop_all(&image->stopped)) why = "the restored job does not stop";
   if (why) return why;
   image_delete(wish);
   resume_all(&image->stopped);

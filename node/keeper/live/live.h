@@ -86,8 +86,17 @@ int each_thread(int (*act)(pid_t));
 int each_thread_of(pid_t process, int (*act)(pid_t));
 /* Counts the different signals that are pending for each thread, except those that a stop causes. */
 int count_pending_signals(void);
+#define NOT_STOPPED "a process of the job does not stop; it may be waiting for a disk"
+
 /* Stops every running process and adds it to the list. Returns false if one does not stop. */
 bool stop_all(struct stopped *stopped);
+/*
+ * Waits for stops that are under way: a thread that was restored or traced is runnable until it next gets a CPU.
+ * stop_all would take such a process for a running one, and resume it later even if the job itself had stopped it.
+ */
+bool await_stop(void);
+/* Each dump leaves an extra SIGSTOP pending. To get past it, the next dump would discard one of the job's own signals. */
+void discard_stop_signals(void);
 /* Resumes the listed processes and empties the list. */
 void resume_all(struct stopped *stopped);
 
@@ -128,6 +137,7 @@ const char *external_socket_obstacle(const struct snapshot *snapshot);
 const char *waits_sample(void);
 const char *waits_rewind(void);
 void waits_prepare_resume(void);
+void waits_hold_signals(void);
 void waits_write_notes(FILE *notes);
 void waits_read_note(const char *words);
 

@@ -1,7 +1,7 @@
 /*
  * Lists, stops and resumes the job's processes. /proc shows only them and this supervisor, which is PID 1.
  *
- * CRIU needs each process stopped by exactly one signal, and gives up if a second one is pending. So each process is
+ * CRIU needs each process stopped by exactly one signal, and can fail if a second one is pending. So each process is
  * signalled once. A process that was already stopped is neither signalled nor resumed.
  */
 #define _GNU_SOURCE
@@ -102,15 +102,41 @@ static int request_stop(pid_t pid) {
   return 1;
 }
 
+/* Sleeps between two polls. Returns false when the time is up. */
+static bool pause_poll(int poll) {
+  usleep(poll < QUICK_POLLS ? 100 : 1000);
+  return poll < POLLS_MAX;
+}
+
 /* A child that is forked in the meantime is found by the next poll. */
 bool stop_all(struct stopped *stopped) {
   signalled = stopped;
-  for (int poll = 0; poll < POLLS_MAX; poll++) {
-    if (!each_process(request_stop)) return true;
-    usleep(poll < QUICK_POLLS ? 100 : 1000);
-  }
-  return false;
+  for (int poll = 0; each_process(request_stop); poll++)
+    if (!pause_poll(poll)) return false;
+  return true;
 }
+
+static bool await_stop_of(pid_t pid) {
+  for (int poll = 0; each_thread_of(pid, is_running); poll++)
+    if (!pause_poll(poll)) return false;
+  return true;
+}
+
+bool await_stop(void) {
+  for (int poll = 0; each_thread(is_running); poll++)
+    if (!pause_poll(poll)) return false;
+  return true;
+}
+
+static int discard_stop_signal_of(pid_t pid) {
+  struct remote remote;
+  if (!(status_number(pid, "ShdPnd", 16) & SIGNAL_BIT(SIGSTOP)) || !remote_begin(&remote, pid)) return 0;
+  REMOTE_CALL(&remote, SYS_getpid, 0); /* Any remote call swallows the signal. */
+  remote_end(&remote);
+  return 0;
+}
+
+void discard_stop_signals(void) { each_process(discard_stop_signal_of); }
 
 static pid_t resuming;
 
@@ -124,7 +150,7 @@ static int release_other_thread(pid_t thread) {
 /* Consumes the SIGCONT before any thread runs, so that the program's handler does not see a signal it never got. */
 static bool resume_silently(pid_t pid) {
   struct remote remote;
-  if (!(status_number(pid, "SigCgt", 16) & SIGNAL_BIT(SIGCONT)) || each_thread_of(pid, is_running) || !remote_begin(&remote, pid)) return false;
+  if (!(status_number(pid, "SigCgt", 16) & SIGNAL_BIT(SIGCONT)) || !await_stop_of(pid) || !remote_begin(&remote, pid)) return false;
   resuming = pid;
   each_thread_of(pid, hold_other_thread);
   kill(pid, SIGCONT);

@@ -63,6 +63,8 @@ struct rewound {
   size_t pointer_register; /* valid if has_timespec */
   bool has_timespec;
   struct timespec remaining;
+  bool holds_signals; /* the thread blocks all signals until the job resumes */
+  uint64_t signal_mask; /* its own mask, valid if holds_signals */
 };
 
 static LIST(struct sleeper) sleepers;
@@ -308,15 +310,21 @@ const char *waits_rewind(void) {
   return obstacle;
 }
 
-/* ---- before the job resumes ---- */
+/* ---- before the dump, and before the job resumes ---- */
 
 void waits_write_notes(FILE *notes) {
-  EACH(call, rewound) fprintf(notes, "call %d %ld %ld %lx\n", call->thread, call->call, call->result, call->next_instruction);
+  EACH(call, rewound) {
+    fprintf(notes, "call %d %ld %ld %lx", call->thread, call->call, call->result, call->next_instruction);
+    if (call->holds_signals) fprintf(notes, " %lx", call->signal_mask);
+    fputc('\n', notes);
+  }
 }
 
 void waits_read_note(const char *words) {
   struct rewound call = {0};
-  if (sscanf(words, "%d %ld %ld %lx", &call.thread, &call.call, &call.result, &call.next_instruction) == 4) *APPEND(rewound) = call;
+  int fields = sscanf(words, "%d %ld %ld %lx %lx", &call.thread, &call.call, &call.result, &call.next_instruction, &call.signal_mask);
+  call.holds_signals = fields == 5;
+  if (fields >= 4) *APPEND(rewound) = call;
 }
 
 /* The stop itself causes SIGCHLD and SIGCONT, so these do not count. */
@@ -326,12 +334,25 @@ static bool has_handler_due(pid_t thread) {
   return pending && (pending & ~status_number(thread, "SigBlk", 16) & status_number(thread, "SigCgt", 16));
 }
 
+/* A restored thread would otherwise enter the handler before it stops, and repeat its call afterwards. */
+void waits_hold_signals(void) {
+  EACH(call, rewound) {
+    uint64_t all = ~0ul;
+    if (!has_handler_due(call->thread)) continue;
+    call->holds_signals = attach(call->thread, 0) && ptrace(PTRACE_GETSIGMASK, call->thread, sizeof all, &call->signal_mask) == 0 &&
+                          ptrace(PTRACE_SETSIGMASK, call->thread, sizeof all, &all) == 0;
+    detach(call->thread);
+  }
+}
+
 /* A signal that arrived during the checkpoint must still interrupt the call: a program in pause() would miss it otherwise. */
 void waits_prepare_resume(void) {
   EACH(call, rewound) {
     struct user_regs_struct registers;
-    if (!has_handler_due(call->thread)) continue;
-    if (attach(call->thread, 0) && ptrace(PTRACE_GETREGS, call->thread, 0, &registers) == 0 &&
+    if (!call->holds_signals && !has_handler_due(call->thread)) continue;
+    bool is_attached = attach(call->thread, 0);
+    if (call->holds_signals) ptrace(PTRACE_SETSIGMASK, call->thread, sizeof call->signal_mask, &call->signal_mask);
+    if (is_attached && ptrace(PTRACE_GETREGS, call->thread, 0, &registers) == 0 &&
         registers.rip + SYSCALL_INSTRUCTION_BYTES == call->next_instruction && (long)registers.rax == call->call) {
       registers.rip = call->next_instruction;
       registers.orig_rax = (uint64_t)call->call;

@@ -75,6 +75,43 @@ class LiveProcessStateIT {
     assertThat(job.migrate("beta").finish()).isEqualTo("['SIGALRM']\n");
   }
 
+  /** The handler's flags decide whether the call fails or is repeated, as without a migration. */
+  @Test
+  void aSignalThatArrivesDuringTheDumpInterruptsTheWaitAfterTheMigration() throws IOException {
+    job.aroundDump("pkill -USR1 program", "").compile("interrupted.c").start("exec ./program");
+
+    assertThat(job.migrate("beta").finish())
+        .isEqualTo("sleep: interrupted\nread: interrupted\nread with SA_RESTART: completed\n");
+  }
+
+  /** On a busy machine, a restored or traced process takes a while to reach its stopped state. */
+  @Test
+  void processesThatRarelyGetTheCpuKeepTheirStoppedOrRunningState() throws IOException {
+    job.start(
+        """
+        py '
+        import mmap, signal
+        page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE)
+        page.madvise(18)
+        children = []
+        for index in range(16):
+            child = os.fork()
+            while not child:
+                signal.pause()
+            os.sched_setscheduler(child, os.SCHED_IDLE, os.sched_param(0))
+            if index % 2:
+                os.kill(child, signal.SIGSTOP)
+                os.waitpid(child, os.WUNTRACED)
+            children.append(child)
+        ready()
+        states = [open(f"/proc/{child}/stat").read().split()[2] for child in children]
+        print("".join(states).replace("R", "S"))'
+        """);
+
+    assertThat(job.checkpoint().migrate("beta").migrate("gamma").finish())
+        .isEqualTo("ST".repeat(8) + "\n");
+  }
+
   /** The kernel continues such a wait in restart_syscall. */
   @Test
   void aWaitThatWasSuspendedBeforeDoesNotEndEarly() throws IOException {

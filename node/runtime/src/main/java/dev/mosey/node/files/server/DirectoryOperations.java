@@ -150,7 +150,7 @@ final class DirectoryOperations {
       }
       case LINK -> {
         try (Descriptor file = files.open(Target.read(request), Flags.O_PATH)) {
-          undo.beforeLink(path + "/" + name);
+          undo.beforeLink(file, path + "/" + name);
           long existing = tree.otherName(ExportTree.procPath(file.number()));
           Libc.LINKAT.call(Flags.AT_FDCWD, existing, in, tree.name(name), Flags.AT_SYMLINK_FOLLOW);
         }

@@ -7,9 +7,11 @@ import dev.mosey.node.files.linux.NativeBuffer;
 import dev.mosey.node.files.tree.Descriptor;
 import dev.mosey.node.files.tree.ExportTree;
 import dev.mosey.node.files.wire.Attributes;
+import dev.mosey.node.files.wire.FileId;
 import dev.mosey.node.files.wire.FileNames;
 import java.io.File;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,6 +24,10 @@ final class Rollback {
   private final NativeBuffer data = new NativeBuffer(UndoRecorder.DATA_BYTES);
   private final NativeBuffer arguments = new NativeBuffer(32);
   private final Map<String, Attributes> expected = new LinkedHashMap<>();
+
+  /** A change through one name of a file shows under its other names too. */
+  private final Map<FileId, Attributes> versions = new HashMap<>();
+
   private final Set<String> created = new HashSet<>();
   private String obstacle;
 
@@ -32,7 +38,13 @@ final class Rollback {
   /** Takes the records in the order in which they were written. */
   void consider(UndoRecord record) {
     switch (record.kind()) {
-      case STATE -> expected.put(record.path(), record.attributes());
+      case STATE -> {
+        Attributes file = record.attributes();
+        expected.put(record.path(), file);
+        if (file != null) {
+          versions.put(file.id(), file);
+        }
+      }
       case OBSTACLE -> obstacle = obstacle == null ? record.text() : obstacle;
       case REMOVE -> created.add(record.path());
       default -> {}
@@ -61,7 +73,7 @@ final class Rollback {
       return false;
     }
     if (!now.isDirectory()) {
-      return now.isSameVersion(left);
+      return now.isSameVersion(versions.get(left.id()));
     }
     String[] entries =
         created.contains(path) ? new File(FileNames.text(path)).list() : new String[0];
@@ -85,6 +97,11 @@ final class Rollback {
         tolerate(
             Errno.ENOENT,
             Libc.RENAMEAT2.attempt(here, from, here, tree.otherName(record.text()), 0));
+      }
+      case LINK -> {
+        long existing = tree.otherName(record.text());
+        tolerate(
+            Errno.EEXIST, Libc.LINKAT.attempt(here, existing, here, tree.name(record.path()), 0));
       }
       case STATE, OBSTACLE -> {}
     }

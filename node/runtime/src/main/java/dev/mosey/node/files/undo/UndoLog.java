@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +36,9 @@ public final class UndoLog {
 
   /** Each file's attributes after the task's latest change since the last checkpoint. */
   private final Map<FileId, Attributes> versions = new HashMap<>();
+
+  /** The names that the task has linked since the last checkpoint. Some may be gone again. */
+  private final Map<FileId, Set<String>> linkedNames = new HashMap<>();
 
   private long bytes;
   private boolean isBlocked;
@@ -65,7 +70,7 @@ public final class UndoLog {
     try (FileChannel parent = FileChannel.open(directory)) {
       parent.force(true);
     }
-    versions.clear();
+    forgetFiles();
     isBlocked = false;
     if (segments.size() > SEGMENTS_MAX) {
       dropOldest();
@@ -117,7 +122,7 @@ public final class UndoLog {
       segments.removeLast().delete();
     }
     Files.delete(underWay);
-    versions.clear();
+    forgetFiles();
     isBlocked = false;
     return null;
   }
@@ -131,6 +136,15 @@ public final class UndoLog {
   /** Returns whether the task has changed a file since the last checkpoint. */
   boolean hasTouched(Attributes file) {
     return file != null && versions.containsKey(file.id());
+  }
+
+  Set<String> linkedNames(FileId file) {
+    return linkedNames.computeIfAbsent(file, unused -> new LinkedHashSet<>());
+  }
+
+  private void forgetFiles() {
+    versions.clear();
+    linkedNames.clear();
   }
 
   void noteState(String path, Attributes file) {
@@ -152,7 +166,7 @@ public final class UndoLog {
       segments.getLast().append(UndoRecord.of(UndoRecord.Kind.OBSTACLE, "", 0, reason));
       segments.getLast().sync();
       bytes = segments.getLast().size();
-      versions.clear();
+      forgetFiles();
       isBlocked = true;
     } catch (IOException e) {
       discard();

@@ -30,7 +30,9 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
     /** No action. Stores the path's attributes, so that a rollback can detect other writers. */
     STATE,
     /** No action. Prevents a rollback past this record, for the reason in the text. */
-    OBSTACLE;
+    OBSTACLE,
+    /** Creates the path as a hard link to the text. */
+    LINK;
 
     static final List<Kind> ALL = List.of(values());
   }

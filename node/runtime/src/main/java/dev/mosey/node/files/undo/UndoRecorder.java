@@ -10,6 +10,7 @@ import dev.mosey.node.files.wire.Attributes;
 import dev.mosey.node.files.wire.FileNames;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -63,11 +64,10 @@ public final class UndoRecorder {
     }
     Attributes before = tree.describe(file);
     String path = tree.pathOf(file);
-    Attributes named = tree.find(Flags.AT_FDCWD, path);
     if (before.links() == 0) {
       return; // Its content was recorded when it lost its name.
     }
-    if (named == null || !named.isSameFile(before)) {
+    if (!isNameOf(path, before)) {
       log.block("it has changed " + FileNames.shown(path) + ", which has further hard links");
       return;
     }
@@ -87,10 +87,40 @@ public final class UndoRecorder {
   }
 
   /** Precedes a new hard link to a file. */
-  public void beforeLink(String path) {
-    if (isRecording()) {
-      log.block("it has created the hard link " + FileNames.shown(path));
+  public void beforeLink(Descriptor file, String path) {
+    if (!isRecording()) {
+      return;
     }
+    Attributes before = tree.describe(file);
+    String existing = tree.pathOf(file);
+    if (!isNameOf(existing, before)) {
+      log.block("it has created the hard link " + FileNames.shown(path) + " to a removed name");
+      return;
+    }
+    touch(existing, before);
+    beforeCreation(path, false);
+    log.linkedNames(before.id()).addAll(List.of(existing, path));
+  }
+
+  private boolean isNameOf(String path, Attributes file) {
+    Attributes named = tree.find(Flags.AT_FDCWD, path);
+    return named != null && named.isSameFile(file);
+  }
+
+  /** Only a link that the task has made can be restored, because no other names are known. */
+  private void beforeUnlink(String path, Attributes before) {
+    String other =
+        log.linkedNames(before.id()).stream()
+            .filter(name -> !name.equals(path) && isNameOf(name, before))
+            .findFirst()
+            .orElse(null);
+    if (other == null) {
+      log.block("it has removed " + FileNames.shown(path) + ", which has further hard links");
+      return;
+    }
+    log.append(UndoRecord.of(UndoRecord.Kind.LINK, path, 0, other));
+    paths.add(other);
+    touch(path, before);
   }
 
   /** Precedes the removal of a name, also by a rename over it. */
@@ -100,7 +130,7 @@ public final class UndoRecorder {
     }
     Attributes before = tree.describe(file);
     if (!before.isDirectory() && before.links() > 1) {
-      log.block("it has removed " + FileNames.shown(path) + ", which has further hard links");
+      beforeUnlink(path, before);
       return;
     }
     saveContent(file, path, before, 0, Long.MAX_VALUE);

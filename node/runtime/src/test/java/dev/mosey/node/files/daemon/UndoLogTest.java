@@ -102,6 +102,21 @@ class UndoLogTest {
     }
   }
 
+  /** Git stores each object under a temporary name, links it, and removes the temporary name. */
+  @Test
+  void gitCommitsAndOtherNewHardLinksAreUndone() throws IOException {
+    String commit = "git add a; git -c user.name=a -c user.email=a@example.org commit -qm a; ";
+    String before = onHome("git", "git init -q; seq 9 | tee a >b; " + commit + DESCRIBE);
+    TestMount.Task task =
+        afterCheckpoint(
+            "git", "seq 5 >>a; " + commit + "ln b c; ln c d; seq 3 >>d; rm b; echo 1 >c; rm d");
+    assertThat(onHome("git", "git rev-list --count HEAD; cat c")).isEqualTo("2\n1\n");
+
+    assertThat(task.resume("a", true)).isNull();
+
+    assertThat(onHome("git", DESCRIBE)).isEqualTo(before);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -111,11 +126,11 @@ class UndoLogTest {
         "revived | rm a                       | echo new >a | another program has also changed",
         "large   | seq 300000 >a; echo 1 >a   | :           | more than mosd.files.rollback-bytes",
         "renamed | mkdir d; mv d e            | :           | renamed the directory",
-        "linked  | ln a b                     | :           | hard link"
+        "linked  | rm twin                    | :           | further hard links"
       })
   void nothingIsUndoneUnlessEverythingCanBe(
       String directory, String script, String other, String reason) throws IOException {
-    onHome(directory, "echo 0 >a");
+    onHome(directory, "echo 0 >a; : >one; ln one twin");
     TestMount.Task task = afterCheckpoint(directory, "echo mine >own; " + script);
     String left = onHome(directory, other + "; " + DESCRIBE);
 

@@ -1,7 +1,7 @@
 package dev.mosey.node.home;
 
 import dev.mosey.policy.home.Books;
-import dev.mosey.policy.home.Job;
+import dev.mosey.policy.home.TaskKey;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.HashMap;
@@ -51,16 +51,13 @@ final class ExportPlacements {
   }
 
   private static boolean isLive(Books books, ProcessId id) {
-    Job job = books.job(id.job());
-    int position = job == null ? -1 : id.isElement() ? job.positionOf(id.task()) : 0;
-    return position >= 0 && job.ending(position) == null;
+    TaskKey key = books.taskOf(id);
+    return key != null && books.job(id.job()).ending(key.position()) == null;
   }
 
   private static boolean isPlaced(Books books, OutputStart start) {
-    Job job = books.job(start.id().job());
-    int position =
-        job == null ? -1 : start.id().isElement() ? job.positionOf(start.id().task()) : 0;
-    TaskState task = position < 0 ? null : job.element(position);
+    TaskKey key = books.taskOf(start.id());
+    TaskState task = key == null ? null : books.job(key.job()).element(key.position());
     return task != null && task.isPlaced() && task.incarnation() == start.incarnation();
   }
 }

@@ -44,6 +44,8 @@ public final class HomeExports implements Home.PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(HomeExports.class);
   private static final long START_SECONDS = 20;
 
+  private record PendingRollback(String user, CompletableFuture<Resumption.Answer> answer) {}
+
   private record Placement(int incarnation, String host, JobSpec spec, String image) {}
 
   private final HelperSocket socket;
@@ -52,15 +54,17 @@ public final class HomeExports implements Home.PlacementListener {
   private final ExportPlanner planner;
   private final UndoDirectories undo;
   private final Executor blocking;
-  private final Map<String, CompletableFuture<Resumption.Answer>> resumptions =
-      new ConcurrentHashMap<>();
+  private final Map<String, PendingRollback> resumptions = new ConcurrentHashMap<>();
   private final Map<String, Placement> placements = new HashMap<>();
   private final Map<String, CompletableFuture<HelperConnection>> servers = new HashMap<>();
   private final Map<String, Ticket> tickets = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> recordsOpen = new CompletableFuture<>();
 
   private record Ticket(
-      Account account, CompletableFuture<HelperConnection> arrival, CompletableFuture<Void> end) {}
+      String user,
+      Account account,
+      CompletableFuture<HelperConnection> arrival,
+      CompletableFuture<Void> end) {}
 
   HomeExports(
       HelperSocket socket,
@@ -128,9 +132,14 @@ public final class HomeExports implements Home.PlacementListener {
     Frame resume = Frame.of(Control.RESUME).put(id).put(request.task().toString());
     resume.put(request.mark()).put(request.wasRecorded()).put(spec.exports().directories());
     CompletableFuture<Resumption.Answer> answer = new CompletableFuture<>();
-    resumptions.put(id, answer);
-    answer.whenComplete((done, failure) -> resumptions.remove(id));
-    serverOf(spec.user(), users.account(spec.user())).thenAccept(server -> server.send(resume));
+    CompletableFuture<HelperConnection> server = serverOf(spec.user(), users.account(spec.user()));
+    resumptions.put(id, new PendingRollback(spec.user(), answer));
+    answer.whenComplete(
+        (done, failure) -> {
+          resumptions.remove(id);
+          forgetIfStarting(spec.user(), server);
+        });
+    server.thenAccept(connection -> connection.send(resume));
     return answer;
   }
 
@@ -171,7 +180,10 @@ public final class HomeExports implements Home.PlacementListener {
     String id = UUID.randomUUID().toString();
     Ticket ticket =
         new Ticket(
-            users.account(spec.user()), new CompletableFuture<>(), new CompletableFuture<>());
+            spec.user(),
+            users.account(spec.user()),
+            new CompletableFuture<>(),
+            new CompletableFuture<>());
     Frame connect = Frame.of(Control.CONNECT).put(id).put(words[1]).put(words[0]).put(keyOf(spec));
     connect.put(ExportRules.toMount(exports, words[4].equals("named")));
     connect.put(planner.hidden(spec.user(), exports));
@@ -245,17 +257,31 @@ public final class HomeExports implements Home.PlacementListener {
       while (true) {
         Frame resumed = connection.read();
         resumed.constant(Control.ALL);
-        CompletableFuture<Resumption.Answer> waiting = resumptions.get(resumed.text());
+        PendingRollback waiting = resumptions.get(resumed.text());
         String obstacle = resumed.text();
         if (waiting != null) {
-          waiting.complete(new Resumption.Answer(obstacle.isEmpty() ? null : obstacle));
+          waiting.answer().complete(new Resumption.Answer(obstacle.isEmpty() ? null : obstacle));
         }
       }
     } finally {
       synchronized (this) {
         servers.remove(user, server);
       }
+      failRequestsOf(user);
     }
+  }
+
+  /**
+   * A request can cross the exit of an idle server. Failing it makes the host ask again at once.
+   */
+  private void failRequestsOf(String user) {
+    IOException ended = new IOException("the file server has ended");
+    tickets.values().stream()
+        .filter(ticket -> ticket.user().equals(user))
+        .forEach(ticket -> ticket.arrival().completeExceptionally(ended));
+    resumptions.values().stream()
+        .filter(pending -> pending.user().equals(user))
+        .forEach(pending -> pending.answer().completeExceptionally(ended));
   }
 
   /** Returns null if the user already has a server. */

@@ -130,6 +130,24 @@ class HomeFilesIT {
   }
 
   @Test
+  void aDirectoryThatIsNamedByALinkIsFoundUnderThatPathToo() {
+    inProject(
+            "mkdir -p /var/tmp/disk/set; hostname >/var/tmp/disk/set/input;"
+                + " ln -s disk /var/tmp/link; ln -s /var/tmp/link/set data")
+        .ok();
+
+    for (String path : List.of("/var/tmp/link", "data")) {
+      String read = "cat data/input /var/tmp/link/set/input /var/tmp/disk/set/input";
+      assertThat(inProject("mosrun -r beta --files " + path + " " + read).ok().out())
+          .isEqualTo("pc-alpha\n".repeat(3));
+    }
+    Said unexported = inProject("cd data; mosq submit --on gamma -- true; mosq cancel last");
+    assertThat(unexported.err()).contains("export the directory with --files .");
+    assertThat(inProject("ln -s \"$PWD\" /var/tmp/back; mosrun --files /var/tmp/back true").err())
+        .contains("/var/tmp/back is a link into another exported directory");
+  }
+
+  @Test
   void otherDirectoriesAreExportedOnRequest() {
     String data = "/var/tmp/only/on/alpha";
     inProject("mkdir -p %s; hostname >%1$s/input".formatted(data)).ok();

@@ -1,17 +1,22 @@
 package dev.mosey.protocol.job;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
  * The directories of the submitter's machine that a job sees on every host. All paths are absolute
- * and, except for {@code homeAlias}, free of symbolic links.
+ * and, except for the aliases, free of symbolic links.
  *
  * @param home the submitter's home directory, or null if it is not exported
  * @param homeAlias the value of {@code HOME} if that is another path to {@code home}, or null
  * @param workingDirectory the job's directory if it is exported, or null
  * @param named the directories that the submitter named with {@code --files}
+ * @param aliases maps further paths that lead to a named directory to that directory
  * @param revealed the paths that are normally hidden and that the submitter has named
  * @param uid the submitter's user id on that machine
  * @param gid the submitter's group id there
@@ -25,6 +30,7 @@ public record Exports(
     String homeAlias,
     String workingDirectory,
     List<String> named,
+    SortedMap<String, String> aliases,
     List<String> revealed,
     long uid,
     long gid,
@@ -32,9 +38,11 @@ public record Exports(
     Platform platform,
     boolean toPartners) {
 
-  /** Replaces absent lists with empty ones. */
+  /** Replaces absent collections with empty ones. */
   public Exports {
     named = named == null ? List.of() : List.copyOf(named);
+    aliases =
+        Collections.unmodifiableSortedMap(new TreeMap<>(aliases == null ? Map.of() : aliases));
     revealed = revealed == null ? List.of() : List.copyOf(revealed);
   }
 

@@ -49,16 +49,24 @@ public final class WorkingDirectory {
       List<String> files) {
     String variable = caller.variable(FILES_VARIABLE);
     boolean usesVariable = files.isEmpty() && variable != null && !variable.isEmpty();
-    String mode = describeFiles(body, caller, usesVariable ? List.of(variable.split(":")) : files);
+    String mode =
+        usesVariable
+            ? describeFiles(body, caller, List.of(variable.split(":")), FILES_VARIABLE)
+            : describeFiles(body, caller, files);
     boolean isOwn = !isExplicit || "shared".equals(mode) || isInHome(caller, directory);
     body.put("cwd", directory.toString()).put(ID, isOwn ? DirectoryId.of(directory) : null);
   }
 
   /** Adds the fields for the values of {@link #FILES}, and returns the mode among them or null. */
   static String describeFiles(JsonValue.Members body, Caller caller, List<String> files) {
+    return describeFiles(body, caller, files, "--files");
+  }
+
+  private static String describeFiles(
+      JsonValue.Members body, Caller caller, List<String> files, String source) {
     List<String> modes = files.stream().filter(MODES::contains).distinct().toList();
     if (modes.size() > 1) {
-      throw Failure.refused("--files cannot be both " + String.join(" and ", modes), null);
+      throw Failure.refused(source + " cannot be both " + String.join(" and ", modes), null);
     }
     List<String> paths = new ArrayList<>();
     for (String path : files) {
@@ -67,7 +75,7 @@ public final class WorkingDirectory {
       }
       if (path.isEmpty() || !java.nio.file.Files.exists(caller.folder(path))) {
         throw Failure.refused(
-            "--files: there is no directory '" + path + "'",
+            source + ": there is no directory '" + path + "'",
             "name a directory, 'shared' or 'local'");
       }
       paths.add(caller.folder(path).toString());

@@ -158,9 +158,11 @@ public final class DirectoryRules {
   /**
    * Returns the warning for a job that the user has sent to named nodes, if any of them does not
    * share the directory.
+   *
+   * @param origin null if no node has the directory
    */
   public static Optional<String> namedNodesWarning(
-      JobSpec spec, String path, Map<NodeName, Verdict> verdicts) {
+      JobSpec spec, String path, Map<NodeName, Verdict> verdicts, DirectoryOrigin origin) {
     List<Exclusion> others =
         spec.on().stream()
             .filter(spec::mayRunOn)
@@ -172,12 +174,7 @@ public final class DirectoryRules {
     List<Exclusion> different = others.stream().filter(each -> !missing.contains(each)).toList();
     List<String> warnings = new ArrayList<>();
     if (!missing.isEmpty()) {
-      warnings.add(
-          "the job cannot run on "
-              + names(missing)
-              + " until "
-              + path
-              + " exists there; create it, or submit from another directory");
+      warnings.add("the job cannot run on " + names(missing) + " until " + path + " exists there");
     }
     if (!different.isEmpty()) {
       boolean mayChangeNodes = spec.movesBy().moves() && spec.on().size() - missing.size() > 1;
@@ -188,7 +185,19 @@ public final class DirectoryRules {
               + filesOption(spec, "local")
               + " turns this warning off");
     }
+    if (!others.isEmpty() && origin != null) {
+      warnings.add(exportAdvice(spec, origin));
+    }
     return warnings.stream().reduce((first, second) -> first + "; " + second);
+  }
+
+  private static String exportAdvice(JobSpec spec, DirectoryOrigin origin) {
+    return spec.on().stream()
+        .map(origin::exclusionOf)
+        .filter(each -> origin.isExported() && each != null && each.cannotMount() != null)
+        .findFirst()
+        .map(each -> each.node() + " cannot mount your files: " + each.cannotMount())
+        .orElse("to use your own files, export the directory with " + filesOption(spec, "."));
   }
 
   /** The Slurm commands have no {@code --files} option. */

@@ -14,7 +14,17 @@ class ExportRulesTest {
 
   private static Exports exports(String... named) {
     return new Exports(
-        "/home/ann", null, "/home/ann/p", List.of(named), null, 1000, 1000, "m", DEBIAN_12, false);
+        "/home/ann",
+        null,
+        "/home/ann/p",
+        List.of(named),
+        null,
+        null,
+        1000,
+        1000,
+        "m",
+        DEBIAN_12,
+        false);
   }
 
   private static String obstacle(String architecture, String glibc) {

@@ -133,7 +133,8 @@ final class SubmitDirectoryCheck {
             && origin.isExported()
             && spec.on().stream().allMatch(each -> origin.exclusionOf(each) == null);
     if (!spec.on().isEmpty() && isDefault && !servesNamedNodes) {
-      return new Result(spec, DirectoryRules.namedNodesWarning(spec, path, verdicts).orElse(null));
+      return new Result(
+          spec, DirectoryRules.namedNodesWarning(spec, path, verdicts, origin).orElse(null));
     }
     if (origin != null) {
       return new Result(spec.withOrigin(origin), null);
@@ -169,7 +170,8 @@ final class SubmitDirectoryCheck {
       return isPossible ? planner.plan(spec.user(), home, cwd, named(request)) : null;
     } catch (IllegalArgumentException | IOException e) {
       throw ApiException.refused(
-          "cannot export the job's files: " + e.getMessage(), "check the paths of --files");
+          "cannot export the job's files: " + e.getMessage(),
+          "give --files (or 'exports') directories with your data, such as /data or /tmp/inputs");
     }
   }
 

@@ -2,6 +2,8 @@ package dev.mosey.node.home;
 
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.DirectoryOrigin;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
@@ -64,14 +66,24 @@ final class RecoveryNotes {
       return "resumed from its checkpoint of "
           + time(from)
           + cause
-          + (spec.staging() == null
-              ? spec.exports() == null || spec.origin().mountingNodes() == 0
-                  ? "; changes to files after that time may have been applied twice"
-                  : "; later changes to files were rolled back if it had mounted them, and may"
-                      + " otherwise have been applied twice"
-              : "");
+          + (spec.staging() == null ? "; " + laterChanges(spec, attempt.host()) : "");
     }
     return null;
+  }
+
+  /** The job's record does not say whether a node that joined later shares the directory. */
+  private static String laterChanges(JobSpec spec, NodeName host) {
+    DirectoryOrigin origin = spec.origin();
+    if (spec.exports() == null
+        || origin.mountingNodes() == 0
+        || !origin.isExported()
+        || host.equals(origin.node())
+        || origin.sharedWith().contains(host)) {
+      return "changes to files after that time may have been applied twice";
+    }
+    return origin.sharedWith().isEmpty()
+        ? "later changes to the exported files were rolled back"
+        : "later changes to files were rolled back, unless " + host + " shares the directory";
   }
 
   private static String failure(Report.CheckpointFailure failure) {

@@ -100,6 +100,7 @@ public final class ExportPlanner {
             ? realCwd
             : null,
         directories,
+        PathAliases.of(named, directories, home, realHome),
         revealed,
         account == null ? daemon.getUid() : Integer.toUnsignedLong(account.user()),
         account == null ? daemon.getGid() : Integer.toUnsignedLong(account.group()),
@@ -109,12 +110,18 @@ public final class ExportPlanner {
   }
 
   private static String checked(String path) {
-    String real = path.startsWith("/") ? realPath(Path.of(path)) : null;
+    if (!path.startsWith("/")) {
+      throw new IllegalArgumentException(path + " is not an absolute path");
+    }
+    String real = realPath(Path.of(path));
     if (real == null) {
       throw new IllegalArgumentException(path + " does not exist");
     }
     if (ExportRules.isSystemDirectory(real)) {
       throw new IllegalArgumentException(path + " belongs to the operating system of each node");
+    }
+    if (Files.isDirectory(Path.of(real)) && !Files.isExecutable(Path.of(real))) {
+      throw new IllegalArgumentException("you have no permission to enter " + path);
     }
     return real;
   }

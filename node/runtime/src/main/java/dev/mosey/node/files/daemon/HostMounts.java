@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -118,10 +119,17 @@ public final class HostMounts {
     for (int i = 0; i < directories.size(); i++) {
       arguments.add(i + ":" + directories.get(i));
     }
-    if (exports.homeAlias() != null && directories.contains(exports.home())) {
-      arguments.add(directories.indexOf(exports.home()) + ":" + exports.homeAlias());
-      covered.add(exports.homeAlias());
+    Map<String, String> aliases = new TreeMap<>(exports.aliases());
+    if (exports.homeAlias() != null) {
+      aliases.put(exports.homeAlias(), exports.home());
     }
+    aliases.forEach(
+        (alias, directory) -> {
+          if (directories.contains(directory)) {
+            arguments.add(directories.indexOf(directory) + ":" + alias);
+            covered.add(alias);
+          }
+        });
     arguments.add("--");
     arguments.addAll(
         HelperPrograms.java(Mount.class, mount.id(), Long.toString(ProcessHandle.current().pid())));

@@ -292,6 +292,8 @@ class HomeFilesIT {
 
     assertThat(mosey.run("mosq", "logs", alone).line()).isEqualTo("1 1 1 1 1 1");
     assertThat(mosey.run("mosq", "show", alone).out()).contains("resumed from its checkpoint");
+    assertThat(mosey.json("mosq", "show", alone).path("note").asText())
+        .contains("later changes to the exported files were rolled back");
     assertThat(file("both")).hasContent("start\nmine\nother\nstart\nmine\n");
     assertThat(mosey.run("mosq", "show", accompanied).out().replaceAll("\\s+", " "))
         .contains(
@@ -302,6 +304,30 @@ class HomeFilesIT {
         "the undo logs to be deleted",
         () -> List.of(logs.toFile().list()),
         left -> !left.contains(alone));
+  }
+
+  @Test
+  void aTaskBlocksWhileItsHomeIsOffAndThenContinues() {
+    String script =
+        "touch /tmp/at-$MOSEY_ID-started; until [ -e /tmp/$MOSEY_ID ]; do sleep 0.1; done;"
+            + " cat ~/machine >copy";
+    String id = inProject("mosq submit --on beta -- sh -c '" + script + "'").ok().line();
+    awaitGate(id, "started");
+
+    mosey.powerOff("alpha");
+    try {
+      mosey.on("beta", "touch /tmp/" + id).ok();
+      mosey.await(
+          "the reason",
+          () -> mosey.on("gamma", "mosq why " + id).err(),
+          why -> why.contains(id + " is still running (blocked on files from alpha"));
+    } finally {
+      mosey.powerOn("alpha");
+    }
+
+    mosey.run("mosq", "wait", id).ok();
+    assertThat(file("copy")).hasContent("pc-alpha");
+    assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
   }
 
   private static void awaitGate(String id, String name) {

@@ -115,7 +115,7 @@ final class JobsApi {
         .on("POST", "jobs/*/signal", about(this::signal))
         .on("GET", "jobs/*/wait", about(this::await), "timeout")
         .on("GET", "jobs/*/elements", about(this::elements), "after")
-        .on("GET", "jobs/*/why", about(this::why), "node")
+        .on("GET", "jobs/*/why", whyFiles.withoutHome(about(this::why)), "node")
         .on(
             "GET",
             "jobs/*/output",

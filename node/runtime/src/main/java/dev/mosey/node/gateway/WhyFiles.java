@@ -1,5 +1,6 @@
 package dev.mosey.node.gateway;
 
+import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.protocol.api.JobView;
@@ -30,11 +31,41 @@ final class WhyFiles {
     api.on(
         "GET",
         "local/mounts/*",
-        (request, id) -> {
-          TaskMount task = mounts.find(ProcessId.parse(id.getFirst()));
-          return CompletableFuture.completedFuture(
-              ApiResponse.ok(task == null ? List.of() : List.of(task.usage())));
-        });
+        (request, id) ->
+            CompletableFuture.completedFuture(
+                ApiResponse.ok(usageHere(ProcessId.parse(id.getFirst())))));
+  }
+
+  private List<TaskMount.Usage> usageHere(ProcessId id) {
+    TaskMount task = mounts.find(id);
+    return task == null ? List.of() : List.of(task.usage());
+  }
+
+  /** While a task's home is unreachable, adds the host's report to the handler's refusal. */
+  Api.Handler withoutHome(Api.Handler why) {
+    return (request, captures) -> {
+      ProcessId id = Selection.parse(captures.getFirst()).process();
+      MembershipView.Node home = cluster.isSelf(id.home()) ? null : cluster.node(id.home());
+      if (home == null || home.reachable()) {
+        return why.handle(request, captures);
+      }
+      return cluster
+          .ofAll(
+              "/local/mounts/" + id,
+              request.user(),
+              CompletableFuture.completedFuture(usageHere(id)),
+              TaskMount.Usage[].class)
+          .thenCompose(
+              usages -> {
+                if (usages.items().isEmpty()) {
+                  return why.handle(request, captures);
+                }
+                String usage = sentence(usages.items().getFirst(), id.home());
+                throw ApiException.away(
+                    cluster.note(home) + "; " + id + " is still running (" + usage + ")",
+                    "it continues if " + id.home() + " is back before its lease expires");
+              });
+    };
   }
 
   /** Returns no remark if the task uses no mount, or if its host does not answer. */

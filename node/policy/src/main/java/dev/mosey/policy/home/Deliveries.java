@@ -76,14 +76,23 @@ final class Deliveries {
     if (!counts) {
       return Decision.NOTHING;
     }
+    // The user may have cancelled or restarted the task while its files were delivered.
+    TaskState state = books.elementOf(task);
+    if (state.again()) {
+      waiting.remove(task);
+      return new Decision(
+          List.of(ReportReader.restartedByUser(task, state, BooksEvent.Proof.HOST_WORD, atMillis)),
+          null);
+    }
     Ended end = waiting.get(task);
-    boolean spoilt = told.failure() != null && end.outcome() == Outcome.DONE;
+    Outcome outcome = state.cancelled() ? Outcome.CANCELLED : end.outcome();
+    boolean spoilt = told.failure() != null && outcome == Outcome.DONE;
     return new Decision(
         List.of(
             new Ended(
                 end.job(),
                 end.tasks(),
-                spoilt ? Outcome.FAILED : end.outcome(),
+                spoilt ? Outcome.FAILED : outcome,
                 spoilt ? Exit.code(OWN_FAILURE).because(told.failure()) : end.exit(),
                 end.incarnation(),
                 end.host(),

@@ -375,10 +375,25 @@ final class ReportReader {
   private void cancelled(
       TaskKey task, TaskState element, Proof proof, GuestState.Ended ended, HostId host) {
     if (element.again()) {
-      requeue(task, element, proof, null, "it was told to begin again", false);
+      events.add(restartedByUser(task, element, proof, now.epochMillis()));
     } else {
       end(task, element, Outcome.CANCELLED, ended, host);
     }
+  }
+
+  static BooksEvent restartedByUser(TaskKey task, TaskState state, Proof proof, long atMillis) {
+    return new BooksEvent.Requeued(
+        task.job(),
+        task.position(),
+        state.incarnation(),
+        proof,
+        null,
+        "it was told to begin again",
+        false,
+        atMillis,
+        0,
+        0,
+        null);
   }
 
   private void end(

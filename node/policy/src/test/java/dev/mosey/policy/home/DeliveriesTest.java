@@ -48,6 +48,27 @@ class DeliveriesTest {
   }
 
   @Test
+  void aTaskThatIsCancelledDuringTheDeliveryEndsAsCancelled() {
+    home.run(new BooksCommand.Cancel(first, null, "ann", false));
+
+    delivered(null);
+
+    assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.CANCELLED);
+    assertThat(job(second).ready().contains(0)).isFalse();
+  }
+
+  @Test
+  void aTaskThatIsToldToRestartDuringTheDeliveryRunsAgain() {
+    home.run(new BooksCommand.Retry(first, null, false, true));
+
+    delivered(null);
+
+    assertThat(job(first).isEnded()).isFalse();
+    assertThat(job(first).waiting().contains(0)).isTrue();
+    assertThat(job(second).ready().contains(0)).isFalse();
+  }
+
+  @Test
   void whatCanNotBeDeliveredIsNoGoodEnd() {
     delivered("there is no such directory");
     assertThat(job(first).ending(0).outcome()).isEqualTo(Outcome.FAILED);

@@ -87,11 +87,13 @@ class MountSemanticsTest {
   @Test
   void appendsLocksAndDirectoryRacesAreAtomicAcrossMachines() throws Exception {
     Files.writeString(mount.file("counter"), "0\n");
+    // dd appends the line with one write. The shell's printf would use two.
+    Files.writeString(mount.file("line"), "0".repeat(5000) + "\n");
     String script =
         """
         set -e; for i in $(seq 40); do
           mkdir -p races/$i/deep; [ -d races/$i/deep ]
-          printf '%05000d\\n' 0 >>log
+          dd if=line bs=8k status=none >>log
           flock counter sh -c 'read n <counter; echo $((n + 1)) 1<>counter'
         done
         """;

@@ -611,7 +611,8 @@ class Executor(concurrent.futures.Executor):
             return
         rest = calls[len(answers) :]
         why = view.get("reason", "")
-        if not why or why.startswith("it left no "):
+        # A home that has not been upgraded sends only the text.
+        if not why or view.get("cause") == "output_missing" or why.startswith("it left no "):
             why = _ending(view.get("exit", {}))
         if view["state"] in ("cancelled", "lost"):
             for call in rest:

@@ -212,7 +212,7 @@ class AddIT {
     assertThat(said.out().lines().sorted())
         .satisfiesExactly(
             open -> assertThat(open).startsWith("pc1  joined: "),
-            two -> assertThat(two).matches("pc2  failed: .*:17355.* on pc2 let that port in.*"),
+            two -> assertThat(two).matches("pc2  failed: .*:17355.* open the port on pc2.*"),
             none -> assertThat(none).startsWith("pc3  failed: no machine of this name"));
     assertThat(said.err()).contains("listens on this machine only: opening at 198.18.5.10");
     assertThat(nodes()).containsExactlyInAnyOrder("pc0", "pc1");

@@ -99,7 +99,7 @@ class BodyDefectsIT {
     assertThat(bombed.status()).isEqualTo(128 + 9);
     assertThat(alive(mark)).isEmpty();
     assertThat(mosey.run("mosq", "show", "last").ok().out())
-        .containsPattern("it was \\d+ processes; processes-max is 400");
+        .containsPattern("too many processes: \\d+ \\(processes-max is 400\\)");
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "true").status()).isZero();
   }
 

@@ -257,6 +257,29 @@ class ClientsIT {
         .isEqualTo("_3:R\n_4:R\n_3|COMPLETED|0:0\n_4|FAILED|1:0\nout\nerr\n0\n1\n");
   }
 
+  @Test
+  void exceedingTheRequestedMemoryIsOutOfMemoryForSlurm() throws IOException {
+    Files.writeString(
+        mosey.folder().resolve("greedy.sh"),
+        """
+        #!/bin/bash
+        #SBATCH --mem=30M -o /dev/null
+        exec python3 -c 'import time; data = b"x" * (200 << 20); time.sleep(100)'
+        """);
+    Said said =
+        shell(
+            """
+            PATH=%s:$PATH
+            id=$(sbatch --parsable greedy.sh); mosq wait $id >/dev/null 2>&1
+            sacct -nP -j $id -o State; mosq show --json $id | grep -o '"cause": *"[a-z_]*"'
+            """
+                .formatted(mosey.programs().resolveSibling("share/slurm/bin")));
+    assertThat(said.out().replace(" ", "").lines())
+        .as(said.err())
+        .containsExactly(
+            "OUT_OF_MEMORY", "\"cause\":\"memory_limit\"", "\"cause\":\"memory_limit\"");
+  }
+
   /**
    * What Nextflow does for each task of a pipeline: a script with its own traps and files in a
    * folder of the task, which is submitted from there; then it looks for the file with the exit

@@ -126,7 +126,7 @@ class HomeFilesIT {
                     "echo x >~/.netrc; mosq submit --wait --on beta -- cat ~/.netrc; mosq show"
                         + " last")
                 .out())
-        .contains("it looked for /home/user/.netrc, which is exported only if --files names it");
+        .contains("looked for /home/user/.netrc, which is exported only if --files names it");
   }
 
   @Test

@@ -56,7 +56,7 @@ class PageIT extends OpenPage {
     open("queue");
     sees("tbody tr:first-child", "patient");
     sees("tbody tr:first-child", "next in the queue");
-    assertThat(text("tbody tr:nth-child(2)")).contains("1 job is before it");
+    assertThat(text("tbody tr:nth-child(2)")).contains("1 job ahead in the queue");
   }
 
   @Test

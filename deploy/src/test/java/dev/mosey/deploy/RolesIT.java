@@ -66,11 +66,11 @@ class RolesIT {
     assertThat(job.path("resources").path("gpu").asInt()).isEqualTo(2);
     assertThat(job.path("where")).extracting(JsonNode::asText).containsExactly("ssd");
     Said tape = mosey.run("mosq", "submit", "--where", "ssd,tape", "--", "true").ok();
-    assertThat(tape.err()).contains("no node can run this now: ").contains("not labelled tape");
+    assertThat(tape.err()).contains("no node can run this now: ").contains("lacks the label tape");
     assertThat(mosey.run("mosq", "why", tape.line(), "beta").ok().out())
-        .contains("not labelled tape");
+        .contains("lacks the label tape");
     Said gpus = mosey.run("mosq", "submit", "--need", "gpu=3", "--", "true").ok();
-    assertThat(gpus.err()).contains("gpu: 3 wanted, 2 in all");
+    assertThat(gpus.err()).contains("needs 3 GPUs; the node has 2");
     mosey.run("mosq", "cancel", tape.line(), gpus.line()).ok();
     assertThat(mosey.run("mosctl", "status", "-o", "wide").ok().out()).contains("gpu=2 live ssd");
     assertThat(mosey.run("features").ok().out()).contains("gpu=2 live ssd");

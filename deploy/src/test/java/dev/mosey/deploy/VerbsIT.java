@@ -170,7 +170,7 @@ class VerbsIT {
   void whatMayNotRunOnTheOnlyNodeWaits() {
     String node = mosey.json("mosctl", "status").at("/items/0/name").asText();
     String id = submit("--not", node, "--", "true");
-    assertThat(mosey.run("mosq", "why", id).ok().out()).contains("must not run here");
+    assertThat(mosey.run("mosq", "why", id).ok().out()).contains("excluded by the job");
     assertThat(mosey.state(id)).isEqualTo("waiting");
     mosey.run("mosq", "cancel", id).ok();
   }

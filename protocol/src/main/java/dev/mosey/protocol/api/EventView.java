@@ -1,6 +1,7 @@
 package dev.mosey.protocol.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import java.time.Instant;
 
@@ -27,6 +28,7 @@ import java.time.Instant;
  * @param exit how it ended
  * @param reason why, in one line
  * @param pauseSeconds how long a moved process stood still
+ * @param cause the code for the {@code reason} of {@code job-requeued}
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record EventView(
@@ -44,9 +46,51 @@ public record EventView(
     Integer incarnation,
     Exit exit,
     String reason,
-    Double pauseSeconds) {
+    Double pauseSeconds,
+    Cause cause) {
   /** The kind of an event that stands for those that are lost. */
   public static final String REREAD = "reread";
+
+  /** Derives the cause from the text if an older node sent no code. */
+  public EventView {
+    cause = "job-requeued".equals(event) ? Cause.resolve(cause, reason) : cause;
+  }
+
+  /** Creates an event without a code. */
+  public EventView(
+      String event,
+      Instant at,
+      String node,
+      String job,
+      String tasks,
+      Integer count,
+      String name,
+      String user,
+      String state,
+      String from,
+      String to,
+      Integer incarnation,
+      Exit exit,
+      String reason,
+      Double pauseSeconds) {
+    this(
+        event,
+        at,
+        node,
+        job,
+        tasks,
+        count,
+        name,
+        user,
+        state,
+        from,
+        to,
+        incarnation,
+        exit,
+        reason,
+        pauseSeconds,
+        null);
+  }
 
   /** Events before this one are lost. */
   public static EventView reread(Instant at, String node, String reason) {

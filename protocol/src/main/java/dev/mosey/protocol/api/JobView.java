@@ -3,6 +3,7 @@ package dev.mosey.protocol.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import java.time.Instant;
 import java.util.List;
@@ -64,6 +65,7 @@ import java.util.Map;
  * @param partition that sbatch was told, as it was typed
  * @param attempts where it has run before it went back to the queue, the newest of them
  * @param exports the directories of its home that it sees on hosts that do not share them
+ * @param cause the code for {@code reason}
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record JobView(
@@ -112,12 +114,18 @@ public record JobView(
     Double timeLimitSeconds,
     String partition,
     List<Attempt> attempts,
-    List<String> exports) {
+    List<String> exports,
+    Cause cause) {
   /** {@code cantMove} of a program that a client has the streams of, or had. */
   public static final String ATTACHED = "attached";
 
-  /** How {@code reason} begins where a job was cancelled because one before it did not do well. */
+  /** The start of {@code reason} for {@link Cause#DEPENDENCY_FAILED}. Prefer {@code cause}. */
   public static final String IN_VAIN = "it waited for ";
+
+  /** Derives the cause from the text if an older version wrote no code. */
+  public JobView {
+    cause = Cause.resolve(cause, reason);
+  }
 
   /** Creates the view of a job without exports. */
   public JobView(
@@ -212,6 +220,7 @@ public record JobView(
         timeLimitSeconds,
         partition,
         attempts,
+        null,
         null);
   }
 
@@ -233,6 +242,7 @@ public record JobView(
    * @param reason why it went back to the queue, in one line
    * @param resumedFrom when the checkpoint was taken from which the next attempt resumed
    * @param restarted true if the next attempt started from the beginning
+   * @param cause the code for {@code reason}
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Attempt(
@@ -242,7 +252,26 @@ public record JobView(
       Instant ended,
       String reason,
       Instant resumedFrom,
-      Boolean restarted) {
+      Boolean restarted,
+      Cause cause) {
+
+    /** Derives the cause from the text if an older version wrote no code. */
+    public Attempt {
+      cause = Cause.resolve(cause, reason);
+    }
+
+    /** Creates an attempt as an older version wrote it, without a code. */
+    public Attempt(
+        String host,
+        int incarnation,
+        Instant started,
+        Instant ended,
+        String reason,
+        Instant resumedFrom,
+        Boolean restarted) {
+      this(host, incarnation, started, ended, reason, resumedFrom, restarted, null);
+    }
+
     /** Creates an attempt whose successor has not started. */
     public Attempt(String host, int incarnation, Instant started, Instant ended, String reason) {
       this(host, incarnation, started, ended, reason, null, null);
@@ -315,7 +344,8 @@ public record JobView(
         null,
         null,
         null,
-        null);
+        null,
+        cause);
   }
 
   private JobView with(
@@ -366,7 +396,8 @@ public record JobView(
         timeLimitSeconds,
         partition,
         attempts,
-        exports);
+        exports,
+        cause);
   }
 
   /** The states of a process, as the {@code state} field has them in lower case. */

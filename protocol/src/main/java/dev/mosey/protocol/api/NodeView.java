@@ -41,6 +41,8 @@ import java.util.Map;
  * @param labels words that jobs can ask for: {@code --where}
  * @param resources what it has in all beside cores and memory, by name: {@code --need}
  * @param closed why it takes nothing from other homes now, because of its owner
+ * @param caution the factor by which a migration from this node must exceed the usual gain; above 1
+ *     after migrations that did not pay off. Only for the node that answers
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -73,7 +75,75 @@ public record NodeView(
     String leftOut,
     List<String> labels,
     Map<String, Double> resources,
-    String closed) {
+    String closed,
+    Double caution) {
+
+  /** Creates the view as an older node sends it, without {@code caution}. */
+  public NodeView(
+      String name,
+      String state,
+      String mode,
+      Boolean stay,
+      Boolean ownStay,
+      Double load,
+      Double speed,
+      Integer cores,
+      Integer slots,
+      Integer running,
+      Long memoryTotalMb,
+      Long memoryFreeMb,
+      Long swapTotalMb,
+      Long swapFreeMb,
+      Map<String, Double> pressure,
+      Long waiting,
+      Double ageSeconds,
+      String http,
+      String address,
+      String supervision,
+      List<String> unread,
+      Books books,
+      String version,
+      String away,
+      String movesPay,
+      Map<String, Double> ages,
+      String leftOut,
+      List<String> labels,
+      Map<String, Double> resources,
+      String closed) {
+    this(
+        name,
+        state,
+        mode,
+        stay,
+        ownStay,
+        load,
+        speed,
+        cores,
+        slots,
+        running,
+        memoryTotalMb,
+        memoryFreeMb,
+        swapTotalMb,
+        swapFreeMb,
+        pressure,
+        waiting,
+        ageSeconds,
+        http,
+        address,
+        supervision,
+        unread,
+        books,
+        version,
+        away,
+        movesPay,
+        ages,
+        leftOut,
+        labels,
+        resources,
+        closed,
+        null);
+  }
+
   /**
    * The identity of a node's books. Its numbers are texts: JSON's numbers lose digits in many
    * programs, and an epoch is compared, never added up.

@@ -1,6 +1,7 @@
 package dev.mosey.protocol.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mosey.protocol.job.Cause;
 import java.util.List;
 import java.util.Map;
 
@@ -75,13 +76,21 @@ public record WhyView(
    * @param why one line
    * @param lasting whether waiting does not change it: it never could, as both are
    * @param keptFor the job for which the node keeps room; absent when that matters not
+   * @param cause the code for {@code why}; absent if the job could run there
    */
   public record Candidate(
       String node,
       boolean could,
       String why,
       boolean lasting,
-      @JsonInclude(JsonInclude.Include.NON_NULL) String keptFor) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) String keptFor,
+      @JsonInclude(JsonInclude.Include.NON_NULL) Cause cause) {
+
+    /** Creates an entry without a code. */
+    public Candidate(String node, boolean could, String why, boolean lasting, String keptFor) {
+      this(node, could, why, lasting, keptFor, null);
+    }
+
     /** Of a node that keeps no room. */
     public Candidate(String node, boolean could, String why, boolean lasting) {
       this(node, could, why, lasting, null);

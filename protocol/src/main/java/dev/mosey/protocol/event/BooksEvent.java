@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
@@ -166,7 +167,8 @@ public sealed interface BooksEvent {
    * The incarnation is known not to run any more, by {@code proof}; the task waits again, to go on
    * from {@code image}, or from the beginning when null. {@code hostLostAt}: when its host was lost
    * while it ran there, 0 when it was not. {@code notBefore}: when it may start again, 0 = at once.
-   * {@code frozen}: by whom it was frozen, null when it was not.
+   * {@code frozen}: by whom it was frozen, null when it was not. {@code cause}: the code for {@code
+   * why}.
    */
   record Requeued(
       long job,
@@ -179,8 +181,43 @@ public sealed interface BooksEvent {
       long at,
       long hostLostAt,
       long notBefore,
-      FrozenBy frozen)
+      FrozenBy frozen,
+      Cause cause)
       implements BooksEvent {
+
+    /** Derives the cause from the text if an older version wrote no code. */
+    public Requeued {
+      cause = Cause.resolve(cause, why);
+    }
+
+    /** Creates the event as an older version wrote it, without a code. */
+    public Requeued(
+        long job,
+        int task,
+        int incarnation,
+        Proof proof,
+        Image image,
+        String why,
+        boolean countsAsFailure,
+        long at,
+        long hostLostAt,
+        long notBefore,
+        FrozenBy frozen) {
+      this(
+          job,
+          task,
+          incarnation,
+          proof,
+          image,
+          why,
+          countsAsFailure,
+          at,
+          hostLostAt,
+          notBefore,
+          frozen,
+          null);
+    }
+
     /** For another reason than that it was frozen. */
     public Requeued(
         long job,

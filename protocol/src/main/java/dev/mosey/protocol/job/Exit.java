@@ -4,62 +4,101 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
- * How a body ended. Whether that is a good end is not said here but by the node's {@code Verdict}.
+ * How a task's program ended. The node's {@code Verdict} decides whether that counts as success.
  *
- * @param code exit status 0 to 255, or null when a signal ended it
- * @param signal number of the signal, or null
- * @param why what Mosey had to do with it ("time limit", "lease lapsed", "not found", ...), or null
- * @param endedWithIt how many programs that it had started still ran and were ended with it; null:
- *     none
+ * @param code exit status from 0 to 255, or null if a signal killed the program
+ * @param signal number of that signal, or null
+ * @param why the text for {@code cause}, or null
+ * @param endedWithIt how many child processes were still running and were killed; null if none
+ * @param cause what Mosey had to do with the end; null if the program ended on its own
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public record Exit(Integer code, Integer signal, String why, Integer endedWithIt) {
-  /** The reason when the kernel ended it because its host had no memory left. */
+public record Exit(Integer code, Integer signal, String why, Integer endedWithIt, Cause cause) {
+  /** The text for {@link Cause#OUT_OF_MEMORY}. Older homes recognize the cause by this text. */
   public static final String OUT_OF_MEMORY = "out of memory";
 
-  /** The reason when it was asked to save itself and ended in another way. */
+  /** The text for {@link Cause#NOT_SAVED}. Older homes recognize the cause by this text. */
   public static final String NOT_SAVED = "it was asked to save itself, and ended instead";
 
-  private static final String LEFT_NO = "it left no ";
+  /** Older homes treat an exit as a failure if it has any reason that does not start like this. */
+  private static final String MISSING_PREFIX = "it left no ";
 
-  /** Nothing else was ended with it. */
-  public Exit(Integer code, Integer signal, String why) {
-    this(code, signal, why, null);
+  private static final String MISSING_SEPARATOR = ", no ";
+
+  /** Derives the cause from the text if an older version wrote no code. */
+  public Exit {
+    cause = Cause.resolve(cause, why);
   }
 
-  /** Ended by itself with this status. */
+  /** Creates an exit whose cause is derived from the text of an older version. */
+  public Exit(Integer code, Integer signal, String why, Integer endedWithIt) {
+    this(code, signal, why, endedWithIt, null);
+  }
+
+  /** Creates an exit at which no child processes were killed. */
+  public Exit(Integer code, Integer signal, String why) {
+    this(code, signal, why, null, null);
+  }
+
+  /** Returns the exit of a program that exited with this status. */
   public static Exit code(int code) {
     return new Exit(code, null, null);
   }
 
-  /** Ended by this signal. */
+  /** Returns the exit of a program that this signal killed. */
   public static Exit signal(int signal) {
     return new Exit(null, signal, null);
   }
 
-  /** The same with the reason that Mosey knows. */
+  /** Returns the exit of a task that has no exit status, because it never ran or was lost. */
+  public static Exit withoutStatus(Reason reason) {
+    return new Exit(null, null, null).withReason(reason);
+  }
+
+  /** Returns a copy with this text. Prefer {@link #withReason}, which also sets the cause. */
   public Exit because(String reason) {
     return new Exit(code, signal, reason, endedWithIt);
   }
 
-  /** The same, with a word of the patterns that named none of its files. */
+  /** Returns a copy with this reason, which may be null. */
+  public Exit withReason(Reason reason) {
+    return new Exit(code, signal, Reason.textOf(reason), endedWithIt, Reason.causeOf(reason));
+  }
+
+  /** Returns the cause and its text, or null if the program ended on its own. */
+  public Reason reason() {
+    return Reason.of(cause, why);
+  }
+
+  /**
+   * Returns a copy that names the {@code --out} patterns without a match, in the form that homes of
+   * every version understand.
+   */
   public Exit without(List<String> patterns) {
-    return patterns.isEmpty() ? this : because(LEFT_NO + String.join(", no ", patterns));
+    String text = MISSING_PREFIX + String.join(MISSING_SEPARATOR, patterns);
+    return patterns.isEmpty() ? this : withReason(new Reason(Cause.OUTPUT_MISSING, text));
   }
 
-  /** Whether {@code why} only says that files were not there that its user had asked for. */
+  /** Returns the patterns that {@link #without} recorded; empty once the text has been replaced. */
+  public List<String> unmatchedPatterns() {
+    return lacksFiles() && why.startsWith(MISSING_PREFIX)
+        ? List.of(why.substring(MISSING_PREFIX.length()).split(MISSING_SEPARATOR, -1))
+        : List.of();
+  }
+
+  /** Whether the only reason is that an {@code --out} pattern matched no file. */
   public boolean lacksFiles() {
-    return why != null && why.startsWith(LEFT_NO);
+    return cause == Cause.OUTPUT_MISSING;
   }
 
-  /** A word for the user whose program has left so many running. */
+  /** Returns the note for a program that left this many child processes running. */
   public static String wereEndedWithIt(int programs) {
     return programs == 1
         ? "a program that it had started was ended with it; `wait` keeps it"
         : programs + " programs that it had started were ended with it; `wait` keeps them";
   }
 
-  /** What a shell would report: the status, or 128 + signal. */
+  /** Returns the status that a shell would report: the exit code, or 128 plus the signal. */
   public int shellStatus() {
     return code != null ? code : 128 + (signal == null ? 0 : signal);
   }

@@ -2,6 +2,7 @@ package dev.mosey.protocol.wire;
 
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
 import java.util.Set;
 
 /**
@@ -25,6 +26,7 @@ import java.util.Set;
  * @param answer whether this answers a hello: answers are not answered
  * @param size how many members it knows or remembers; 0 from the first release, which names all
  * @param knowsYou whether the receiver is among them; null when it is not known, or not said
+ * @param refusalCause the code for {@code refusal}
  */
 public record Hello(
     BooksId books,
@@ -40,11 +42,47 @@ public record Hello(
     String refusal,
     boolean answer,
     int size,
-    Boolean knowsYou)
+    Boolean knowsYou,
+    Cause refusalCause)
     implements WireMessage {
-  /** Copies the sets. */
+  /** Copies the sets, and derives the cause of a refusal if an older node sent no code. */
   public Hello {
     capabilities = Set.copyOf(capabilities);
     members = Set.copyOf(members);
+    refusalCause = Cause.resolve(refusalCause, refusal);
+  }
+
+  /** Creates the message as an older node sends it, without a code. */
+  public Hello(
+      BooksId books,
+      int protocol,
+      Set<String> capabilities,
+      String settings,
+      boolean inCluster,
+      Set<NodeName> members,
+      String httpUrl,
+      String streamAddress,
+      long knock,
+      NodeName supports,
+      String refusal,
+      boolean answer,
+      int size,
+      Boolean knowsYou) {
+    this(
+        books,
+        protocol,
+        capabilities,
+        settings,
+        inCluster,
+        members,
+        httpUrl,
+        streamAddress,
+        knock,
+        supports,
+        refusal,
+        answer,
+        size,
+        knowsYou,
+        null);
   }
 }

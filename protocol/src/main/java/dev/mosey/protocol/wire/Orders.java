@@ -5,8 +5,10 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -95,8 +97,31 @@ public record Orders(
      *
      * @param graceMillis between SIGTERM and SIGKILL; 0 = kill
      * @param why one line
+     * @param cause the code for {@code why}
      */
-    record Stop(ProcessId id, int incarnation, long graceMillis, String why) implements Order {}
+    record Stop(ProcessId id, int incarnation, long graceMillis, String why, Cause cause)
+        implements Order {
+
+      /** Derives the cause from the text if an older home sent no code. */
+      public Stop {
+        cause = Cause.resolve(cause, why);
+      }
+
+      /** Creates the order as an older home sends it, without a code. */
+      public Stop(ProcessId id, int incarnation, long graceMillis, String why) {
+        this(id, incarnation, graceMillis, why, null);
+      }
+
+      /** Returns the order to stop an attempt for this reason. */
+      public static Stop of(ProcessId id, int incarnation, long graceMillis, Reason reason) {
+        return new Stop(id, incarnation, graceMillis, reason.text(), reason.cause());
+      }
+
+      /** Returns the cause and its text, or null if the home gave no reason. */
+      public Reason reason() {
+        return Reason.of(cause, why);
+      }
+    }
 
     /**
      * The move that the host asked for was journalled: the target has it, this incarnation is over

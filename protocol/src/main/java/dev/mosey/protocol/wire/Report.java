@@ -7,9 +7,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
 /**
@@ -211,9 +213,27 @@ public record Report(
      * @param cutOff whether its lease lapsed although the host was awake: it was cut off from the
      *     home, and nothing that ran here was to blame
      * @param frozen by whom it was frozen, or null when it left for another reason
+     * @param cause the code for {@code why}
      */
-    record Left(Image image, OutputEnds ends, String why, boolean cutOff, FrozenBy frozen)
+    record Left(
+        Image image, OutputEnds ends, String why, boolean cutOff, FrozenBy frozen, Cause cause)
         implements GuestState {
+
+      /** Derives the cause from the text if an older host sent no code. */
+      public Left {
+        cause = Cause.resolve(cause, why);
+      }
+
+      /** Creates the state as an older host reports it, without a code. */
+      public Left(Image image, OutputEnds ends, String why, boolean cutOff, FrozenBy frozen) {
+        this(image, ends, why, cutOff, frozen, null);
+      }
+
+      /** Returns the cause and its text, or null if the host gave no reason. */
+      public Reason reason() {
+        return Reason.of(cause, why);
+      }
+
       /** For another reason than that it was frozen. */
       public Left(Image image, OutputEnds ends, String why, boolean cutOff) {
         this(image, ends, why, cutOff, null);

@@ -173,9 +173,8 @@ final class NodeVerbs {
     if (!unread.isEmpty()) {
       notes.add("can't read " + String.join(", ", unread));
     }
-    String pays = node.text("moves_pay", "");
-    if (pays.startsWith("moves have not paid")) {
-      notes.add(pays);
+    if (node.number("caution") > 1) {
+      notes.add(node.text("moves_pay", ""));
     }
     if (node.isTrue("stay")) {
       notes.add("stay");

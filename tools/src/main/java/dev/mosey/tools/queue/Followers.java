@@ -1,6 +1,6 @@
 package dev.mosey.tools.queue;
 
-import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Pages;
@@ -48,7 +48,7 @@ final class Followers {
     cancelled.sort(Comparator.comparing(job -> job.text("submitted", "")));
     List<String> followers = new ArrayList<>();
     for (JsonValue job : cancelled) {
-      boolean inVain = job.text("reason", "").startsWith(JobView.IN_VAIN) || job.has("tasks");
+      boolean inVain = new JobText(job).cause() == Cause.DEPENDENCY_FAILED || job.has("tasks");
       boolean follows = job.texts("after").stream().anyMatch(before::contains);
       if (inVain && follows && before.add(job.text("id"))) {
         followers.add(job.text("id"));

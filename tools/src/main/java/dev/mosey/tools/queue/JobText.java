@@ -1,5 +1,6 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
@@ -178,6 +179,12 @@ public record JobText(JsonValue json) {
       return SIGNALLED + (int) exit.number("signal");
     }
     return state().equals("done") ? 0 : -1;
+  }
+
+  /** Returns the code for the job's state, or null. Older nodes send only the text. */
+  public Cause cause() {
+    String code = json.text("cause");
+    return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));
   }
 
   /** What is to be known of its end beside {@link #exit}, in one line; or null. */

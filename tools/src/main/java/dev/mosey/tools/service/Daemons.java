@@ -1,5 +1,6 @@
 package dev.mosey.tools.service;
 
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.Run;
@@ -22,8 +23,6 @@ import java.util.List;
 
 /** Starts, awaits and stops mosd processes. */
 final class Daemons {
-  /** What a daemon says of itself whose ready line is late. */
-  private static final String LOOKS = " still looks for its cluster, but ";
 
   private static final long LOG_BYTES_MOST = 10L << 20;
   private static final long LOOK_AGAIN_MILLIS = 50;
@@ -174,12 +173,12 @@ final class Daemons {
         return note;
       }
       if (!started.process().isAlive()) {
-        List<String> said = lastLines(started.name());
+        DaemonError error = lastError(started.name());
         throw Failure.refused(
-            started.name() + " did not start" + (said.isEmpty() ? "" : ": " + said.getFirst()),
-            said.size() > 1 ? said.get(1) : "its log is " + nodes.log(started.name()));
+            started.name() + " did not start" + (error == null ? "" : ": " + error.message()),
+            hint(started.name(), error));
       }
-      if (System.nanoTime() > deadline || joins && waitsInVain(started.name())) {
+      if (System.nanoTime() > deadline || joins && isRejected(started.name())) {
         throw late(started.name());
       }
       pause();
@@ -187,32 +186,21 @@ final class Daemons {
   }
 
   /**
-   * Whether it was said why a node is not let in that joins. Somebody has just said which cluster
-   * it is, so the key is the wrong one; and a firewall stays closed while nobody is told of it.
-   */
-  private boolean waitsInVain(String name) {
-    String why = String.join("", whyLate(name).stream().limit(1).toList());
-    return why.endsWith(" another key") || why.contains(" let that port in");
-  }
-
-  /**
    * A node that was in a cluster waits for most of the others, so that there are never two. When
    * these are up it may have said itself what keeps it.
    */
   private Failure late(String name) {
-    List<String> why = whyLate(name);
+    DaemonError obstacle = joinObstacle(name);
     List<String> down =
         nodes.all().stream()
             .map(Nodes.Recorded::name)
             .filter(other -> running(other) == null && starting(other) == null)
             .toList();
     if (2 * down.size() < nodes.all().size()) {
-      return why.isEmpty()
+      return obstacle == null
           ? Failure.refused(
               name + " is not ready yet", "it goes on starting; its log is " + nodes.log(name))
-          : Failure.refused(
-              name + " is not ready yet: it" + LOOKS + why.getFirst(),
-              why.size() > 1 ? why.get(1) : "its log is " + nodes.log(name));
+          : Failure.refused(obstacle.message(), hint(name, obstacle));
     }
     return Failure.refused(
         name
@@ -223,14 +211,34 @@ final class Daemons {
         "mosixd start brings back all that were started");
   }
 
-  /** What a daemon that looks for its cluster has said of that, and its hint if there is one. */
-  List<String> whyLate(String name) {
-    List<String> said = new ArrayList<>(lastLines(name));
-    if (said.isEmpty() || !said.getFirst().startsWith(name + LOOKS)) {
-      return List.of();
+  /**
+   * Whether waiting longer for a join is pointless. The user has just named the cluster, so a
+   * different key is the wrong key, and a blocked port stays blocked until it is reported.
+   */
+  private boolean isRejected(String name) {
+    DaemonError obstacle = joinObstacle(name);
+    return obstacle != null
+        && (obstacle.cause() == Cause.WRONG_KEY || obstacle.cause() == Cause.PORT_BLOCKED);
+  }
+
+  /** Returns why a running daemon has not joined its cluster, or null if it has not reported it. */
+  DaemonError joinObstacle(String name) {
+    DaemonError error = lastError(name);
+    return error == null || error.cause() == null ? null : error;
+  }
+
+  /** Returns the last error since the daemon was started, or null. */
+  DaemonError lastError(String name) {
+    try (InputStream log = Files.newInputStream(nodes.log(name))) {
+      log.skipNBytes(logFrom(name));
+      return DaemonError.last(new String(log.readAllBytes(), StandardCharsets.UTF_8));
+    } catch (IOException noLog) {
+      return null;
     }
-    said.set(0, said.getFirst().substring((name + LOOKS).length()));
-    return said;
+  }
+
+  private String hint(String name, DaemonError error) {
+    return error == null || error.hint() == null ? "its log is " + nodes.log(name) : error.hint();
   }
 
   private boolean ready(RunNote note) {
@@ -239,28 +247,6 @@ final class Daemons {
     } catch (Failure notYet) {
       return false;
     }
-  }
-
-  /** What a daemon has said last since its start: its line, and its hint if there is one. */
-  List<String> lastLines(String name) {
-    try (InputStream log = Files.newInputStream(nodes.log(name))) {
-      log.skipNBytes(logFrom(name));
-      String text = new String(log.readAllBytes(), StandardCharsets.UTF_8);
-      List<String> lines = text.lines().toList();
-      for (int i = lines.size() - 1; i >= 0; i--) {
-        if (lines.get(i).startsWith("mosd: ")) {
-          List<String> said = new ArrayList<>();
-          said.add(lines.get(i).substring("mosd: ".length()));
-          if (i + 1 < lines.size() && lines.get(i + 1).startsWith("hint: ")) {
-            said.add(lines.get(i + 1).substring("hint: ".length()));
-          }
-          return said;
-        }
-      }
-    } catch (IOException noLog) {
-      // Then there is nothing to quote.
-    }
-    return List.of();
   }
 
   /** Where the log of its last start begins. */

@@ -141,8 +141,8 @@ public final class Machines {
         // It would else be refused when nobody looks any more.
         daemons.end(waits);
       }
-      List<String> why = daemons.whyLate(name);
-      boolean saidWhy = waits != null || !daemons.lastLines(name).isEmpty();
+      DaemonError obstacle = daemons.joinObstacle(name);
+      boolean saidWhy = waits != null || daemons.lastError(name) != null;
       if (!hadData) {
         nodes.forget(name);
       }
@@ -152,10 +152,9 @@ public final class Machines {
         log.toFile().delete();
       }
       if (waits != null) {
-        throw why.isEmpty()
+        throw obstacle == null
             ? notLetIn(name, joining.address(), seeds)
-            : Failure.refused(
-                name + " was not let in: " + why.getFirst(), why.size() > 1 ? why.get(1) : null);
+            : Failure.refused(obstacle.message(), obstacle.hint());
       }
       boolean names = failed.hint() != null && failed.hint().contains(log.toString());
       throw names && saidWhy ? Failure.refused(failed.getMessage(), null) : failed;

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Units;
 import dev.mosey.tools.queue.JobText;
@@ -49,20 +50,24 @@ record SlurmJob(JsonValue json, String tasks, String word) {
   }
 
   State state() {
-    String why = json.text("reason", "") + " " + json.get("exit").text("why", "");
     return switch (word) {
       case "waiting", "held" -> State.PD;
       case "frozen" -> State.S;
       case "done" -> State.CD;
       case "cancelled" -> State.CA;
       case "lost" -> State.NF;
-      case "failed" ->
-          why.contains("time limit")
-              ? State.TO
-              : why.contains("out of memory") ? State.OOM : State.F;
+      case "failed" -> failedState();
       // What its host does not tell is going on as far as anybody knows.
       default -> State.R;
     };
+  }
+
+  private State failedState() {
+    Cause cause = new JobText(json).cause();
+    if (cause == Cause.TIME_LIMIT) {
+      return State.TO;
+    }
+    return cause == Cause.MEMORY_LIMIT || cause == Cause.OUT_OF_MEMORY ? State.OOM : State.F;
   }
 
   /** {@code 17384729102_3}, {@code 17384729102_[4-9]}. */

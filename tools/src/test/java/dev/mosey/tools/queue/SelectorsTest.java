@@ -94,7 +94,7 @@ class SelectorsTest extends ToolTestBase {
         "GET /history?mine=true&state=cancelled&limit=500",
         """
         {"items":[
-        {"id":"alpha.4","submitted":"4","after":["alpha.3"],"reason":"it waited for alpha.3"},
+        {"id":"alpha.4","submitted":"4","after":["alpha.3"],"cause":"dependency_failed"},
         {"id":"alpha.3","submitted":"3","after":["alpha.1"],"reason":"it waited for alpha.1"},
         {"id":"alpha.5","submitted":"5","after":["alpha.1"],"reason":"cancelled by ann"},
         {"id":"alpha.6","submitted":"6","after":["alpha.2"],"reason":"it waited for alpha.2"}]}

@@ -98,14 +98,15 @@ class JoinTest {
   void whoFindsAnotherKeyThereIsToldAtOnce() throws IOException {
     mosd(
         """
-        echo 'mosd: beta still looks for its cluster, but c:1 belongs to a cluster with another key'
+        echo 'mosd: beta has a problem with c:1'
         echo 'hint: invite'
+        echo 'cause: wrong_key'
         exec sleep 100
         """);
     assertThat(join("--name", "beta", "--patience", "100s").err())
         .isEqualTo(
             """
-            moskey: beta was not let in: c:1 belongs to a cluster with another key
+            moskey: beta has a problem with c:1
             hint: invite
             """);
     nothingStays();
@@ -115,11 +116,12 @@ class JoinTest {
   void whoseOwnFirewallIsInTheWayIsToldAtOnce() throws IOException {
     mosd(
         """
-        echo 'mosd: beta still looks for its cluster, but a can not reach beta; let that port in'
+        echo 'mosd: beta has a problem with its port'
+        echo 'cause: port_blocked'
         exec sleep 100
         """);
     assertThat(join("--name", "beta", "--patience", "100s").err())
-        .isEqualTo("moskey: beta was not let in: a can not reach beta; let that port in\n");
+        .isEqualTo("moskey: beta has a problem with its port\n");
     nothingStays();
   }
 

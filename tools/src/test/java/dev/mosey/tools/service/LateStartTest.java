@@ -54,8 +54,9 @@ class LateStartTest {
   void isQuotedUntilItIsStartedAnew() throws IOException {
     mosd(
         """
-        echo 'mosd: alpha still looks for its cluster, but c:1 is a cluster with another key'
+        echo 'mosd: alpha has a problem with c:1'
         echo 'hint: invite'
+        echo 'cause: wrong_key'
         """);
     assertThat(late())
         .isEqualTo(
@@ -63,8 +64,7 @@ class LateStartTest {
                 1,
                 "",
                 """
-                mosixd: alpha is not ready yet: it still looks for its cluster, but \
-                c:1 is a cluster with another key
+                mosixd: alpha has a problem with c:1
                 hint: invite
                 """));
     typist.types("mosixd stop");

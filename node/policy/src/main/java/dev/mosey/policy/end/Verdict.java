@@ -1,6 +1,10 @@
 package dev.mosey.policy.end;
 
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
+import java.util.List;
 
 /**
  * Whether a program has ended well, and why not. Hosts and homes ask here, and nobody decides it
@@ -28,7 +32,7 @@ public enum Verdict {
 
   /** What an exit that hosts and homes have told each other is worth. */
   public static Verdict of(Exit exit) {
-    if (Exit.OUT_OF_MEMORY.equals(exit.why()) || Exit.NOT_SAVED.equals(exit.why())) {
+    if (exit.cause() == Cause.OUT_OF_MEMORY || exit.cause() == Cause.NOT_SAVED) {
       return UNLUCKY;
     }
     return exit.shellStatus() == 0 && !byNode(exit) ? GOOD : BAD;
@@ -41,8 +45,10 @@ public enum Verdict {
    * @param itself whether it is certain that it ended by itself, before any wish of its host came
    * @param asked why its host wished it to end; null when it did not
    */
-  public static Exit said(Exit exit, boolean itself, String asked) {
-    return asked == null || itself ? exit : shown(new Exit(exit.code(), exit.signal(), asked));
+  public static Exit said(Exit exit, boolean itself, Reason asked) {
+    return asked == null || itself
+        ? exit
+        : shown(new Exit(exit.code(), exit.signal(), null).withReason(asked));
   }
 
   /**
@@ -51,17 +57,21 @@ public enum Verdict {
    */
   public static Exit shown(Exit exit) {
     boolean untrue = exit.shellStatus() == 0 && of(exit) != GOOD;
-    return untrue ? new Exit(null, SIGTERM, exit.why()) : exit;
+    if (untrue) {
+      return Exit.signal(SIGTERM).withReason(exit.reason());
+    }
+    List<String> unmatched = exit.unmatchedPatterns();
+    return unmatched.isEmpty() ? exit : exit.withReason(ExitReasons.outputMissing(unmatched));
   }
 
   /** The same, when its user has asked for files without which it has not done its work. */
   public static Exit withFiles(Exit exit) {
     return of(exit) == GOOD && exit.lacksFiles()
-        ? Exit.code(OWN_FAILURE).because(exit.why())
+        ? Exit.code(OWN_FAILURE).withReason(exit.reason())
         : exit;
   }
 
   private static boolean byNode(Exit exit) {
-    return exit.why() != null && !exit.lacksFiles();
+    return exit.cause() != null && !exit.lacksFiles();
   }
 }

@@ -267,7 +267,7 @@ public final class Books {
 
   private void ended(Job job, BooksEvent.Ended e) {
     RecordedEnd ending = new RecordedEnd(e.outcome(), e.exit(), e.incarnation());
-    boolean unremarkable = e.exit() == null || e.exit().why() == null;
+    boolean unremarkable = e.exit() == null || e.exit().cause() == null;
     for (Run run : e.tasks()) {
       Collection<TaskState> deviating = job.deviating(run);
       deviating.forEach(element -> index.unplace(job, element));

@@ -1,6 +1,8 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.ShareView;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -9,6 +11,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.UserLoad;
@@ -43,9 +46,6 @@ public final class BooksView {
 
   /** So many jobs of a user that the limit does not let start are looked at, not the whole line. */
   private static final int LIMITED_MAX = 64;
-
-  private static final String FROM_BACKUP =
-      "comes from a backup, and may still run where it was sent after that";
 
   private final Books books;
   private final HomeLinks links;
@@ -138,11 +138,6 @@ public final class BooksView {
         .limit(most)
         .forEach(entry -> result.put(entry.getKey(), entry.getValue()));
     return result;
-  }
-
-  /** What keeps the job back because its user has enough already; null when nothing does. */
-  public String userLack(Job job) {
-    return users.lack(job);
   }
 
   /** What users have and want now by jobs of this home, of those who have most. */
@@ -403,64 +398,78 @@ public final class BooksView {
     if (!job.waiting().contains(position)) {
       return null;
     }
-    Map<NodeName, String> refused = new TreeMap<>();
+    Map<NodeName, Reason> refused = new TreeMap<>();
     links
         .trust()
         .closed(now.bootMillis())
-        .forEach((node, because) -> refused.put(node, "left out: " + because));
-    links.refusals(job, now).forEach((node, word) -> refused.put(node, word.why()));
-    if (job.isHeld() || job.heldBack().contains(position)) {
-      TaskState element = job.element(position);
-      boolean alone = element != null && element.held() != null;
-      String because = alone ? element.held() : job.heldFor();
-      boolean frozen = element != null && FreezeOrders.isWished(element);
-      WhyWaiting.Reason reason = frozen ? WhyWaiting.Reason.FROZEN : WhyWaiting.Reason.HELD;
-      return new WhyWaiting(reason, 0, null, 0, 0, 0, refused, because);
+        .forEach((node, failures) -> refused.put(node, NodeReasons.failing(failures)));
+    links
+        .refusals(job, now)
+        .forEach(
+            (node, refusal) ->
+                refused.put(node, NodeReasons.refused(refusal.code(), refusal.why())));
+    TaskState task = job.element(position);
+    if (job.triedAgain().contains(position)) {
+      shun(task, now).forEach(node -> refused.put(node, NodeReasons.TASK_FAILED_THERE));
+    }
+    int bound = arrayLimit(job);
+    Reason blocked = blockedBy(job, position, now);
+    if (blocked != null) {
+      return new WhyWaiting(blocked, 0, job.placedCount(), bound, 0, refused, null);
+    }
+    int ahead = ahead(job, shares, now);
+    return new WhyWaiting(
+        PendingReasons.queued(ahead, refused),
+        triedAgainAt(job, now),
+        job.placedCount(),
+        bound,
+        ahead,
+        refused,
+        task == null ? null : task.needs());
+  }
+
+  /**
+   * Returns what keeps a pending task from being placed. Unlike {@link #why}, this does not walk
+   * the queue, so lists can call it for every job.
+   *
+   * @return null if the task is not pending, or only waits for its turn
+   */
+  public Reason blockedBy(Job job, int position, Now now) {
+    if (!job.waiting().contains(position)) {
+      return null;
+    }
+    TaskState task = job.element(position);
+    if (task != null && task.held() != null) {
+      return task.holdReason();
+    }
+    if (job.isHeld()) {
+      return job.holdReason();
     }
     long settlesAt = links.settlesAt(books, job);
     if (settlesAt > now.bootMillis()) {
       long until = now.epochMillis() + settlesAt - now.bootMillis();
-      return new WhyWaiting(WhyWaiting.Reason.RESTING, until, null, 0, 0, 0, refused, FROM_BACKUP);
+      return PendingReasons.retryDelay(PendingReasons.MAY_STILL_RUN.text(), until);
     }
     if (job.resting().contains(position)) {
-      TaskState element = job.element(position);
-      long until = element.notBeforeMillis();
-      return new WhyWaiting(
-          WhyWaiting.Reason.RESTING, until, null, 0, 0, 0, refused, element.why());
+      return PendingReasons.retryDelay(task.why(), task.notBeforeMillis());
     }
-    if (job.triedAgain().contains(position)) {
-      shun(job.element(position), now).forEach(node -> refused.put(node, "it has failed there"));
-    }
-    long begin = job.spec().beginMillis();
-    if (QueueOrder.waitsForItsTime(job) && begin > now.epochMillis()) {
-      return new WhyWaiting(WhyWaiting.Reason.BEGIN, begin, null, 0, 0, 0, refused);
+    if (QueueOrder.waitsForItsTime(job) && job.spec().beginMillis() > now.epochMillis()) {
+      return PendingReasons.beginTime(job.spec().beginMillis());
     }
     for (int i = 0; i < job.met().size(); i++) {
       if (!job.met().get(i).contains(position)) {
-        JobId other = job.dependency(i).job();
-        return new WhyWaiting(WhyWaiting.Reason.DEPENDENCY, 0, other, 0, 0, 0, refused);
+        return PendingReasons.dependency(job.dependency(i).job());
       }
     }
-    int bound = job.spec().array() == null ? 0 : job.spec().array().atOnce();
     if (job.startable() == 0) {
-      return new WhyWaiting(
-          WhyWaiting.Reason.AT_ONCE, 0, null, job.placedCount(), bound, 0, refused);
+      return PendingReasons.arrayLimit(job.placedCount(), arrayLimit(job));
     }
-    String lack = users.lack(job);
-    if (lack != null) {
-      return new WhyWaiting(WhyWaiting.Reason.USER_LIMIT, 0, null, 0, 0, 0, refused, lack);
-    }
-    TaskState element = job.element(position);
-    return new WhyWaiting(
-        WhyWaiting.Reason.QUEUED,
-        triedAgainAt(job, now),
-        null,
-        job.placedCount(),
-        bound,
-        ahead(job, shares, now),
-        refused,
-        null,
-        element == null ? null : element.needs());
+    String limit = users.lack(job);
+    return limit == null ? null : PendingReasons.userLimit(limit);
+  }
+
+  private static int arrayLimit(Job job) {
+    return job.spec().array() == null ? 0 : job.spec().array().atOnce();
   }
 
   /** When the first node forgets that it has refused the job, epoch milliseconds; 0 = none has. */

@@ -1,5 +1,6 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Delivery;
 import dev.mosey.protocol.event.BooksEvent.Ended;
@@ -93,7 +94,10 @@ final class Deliveries {
                 end.job(),
                 end.tasks(),
                 spoilt ? Outcome.FAILED : outcome,
-                spoilt ? Exit.code(OWN_FAILURE).because(told.failure()) : end.exit(),
+                spoilt
+                    ? Exit.code(OWN_FAILURE)
+                        .withReason(ExitReasons.resultsNotDelivered(told.failure()))
+                    : end.exit(),
                 end.incarnation(),
                 end.host(),
                 end.ends(),

@@ -1,7 +1,7 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
-import dev.mosey.protocol.api.JobView;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -9,6 +9,7 @@ import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.ArraySpec.Range;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +59,7 @@ final class DependencyResolver {
               : whole(job, i, after, known, events);
       if (!fail.isEmpty()) {
         fail.runs().forEach(cancelled::add);
-        because = new Exit(null, null, reason(after, known));
+        because = Exit.withoutStatus(reason(after, known));
       }
     }
     cancelled = cancelled.and(job.waiting());
@@ -68,13 +69,10 @@ final class DependencyResolver {
     return new Settlement(events, ask);
   }
 
-  private static String reason(After after, Known known) {
+  private static Reason reason(After after, Known known) {
     return known.size == 0
-        ? JobView.IN_VAIN + after.job() + ", which is not known any more"
-        : JobView.IN_VAIN
-            + after.job()
-            + ", which failed"
-            + (known.why == null ? "" : " (" + known.why + ")");
+        ? ExitReasons.dependencyUnknown(after.job())
+        : ExitReasons.dependencyFailed(after.job(), known.why);
   }
 
   private Known known(After after) {

@@ -1,6 +1,7 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.job.FrozenBy;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.List;
  * and let it leave, as for any other move. To thaw is a move from the queue.
  */
 final class FreezeOrders {
-  static final String BY_HAND = "frozen by hand: migrate continue lets it go on";
 
   private final Books books;
   private final Now now;
@@ -60,7 +60,11 @@ final class FreezeOrders {
         running.size(),
         List.of(
             new BooksEvent.Held(
-                number, now.epochMillis(), running.runs(), BY_HAND, FrozenBy.HAND)));
+                number,
+                now.epochMillis(),
+                running.runs(),
+                PendingReasons.FROZEN.text(),
+                FrozenBy.HAND)));
   }
 
   Decision thaw(long number, List<BooksEvent.Run> tasks) {

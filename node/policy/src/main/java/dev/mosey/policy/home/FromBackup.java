@@ -11,13 +11,6 @@ package dev.mosey.policy.home;
  * @param leastIncarnation the lowest that such a job has been given since
  */
 public record FromBackup(long jobsBelow, long jobsFrom, int leastIncarnation) {
-  /** Why a job is held that may run only once. */
-  static final String MAY_HAVE_RUN =
-      "comes from a backup, and may have run since: it may run only once";
-
-  /** Why an attached program is lost that waited. */
-  static final String NOBODY_THERE =
-      "comes from a backup: whoever was attached to it is there no more";
 
   /** Not from a backup. */
   public static final FromBackup NOTHING = new FromBackup(0, 0, 0);

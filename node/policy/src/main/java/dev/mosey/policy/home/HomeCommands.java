@@ -1,6 +1,9 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -8,8 +11,8 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -106,11 +109,11 @@ final class HomeCommands {
         continue;
       }
       if (job.spec().attached() != null) {
-        Exit why = new Exit(null, null, FromBackup.NOBODY_THERE);
+        Exit why = Exit.withoutStatus(ExitReasons.CLIENT_GONE_AFTER_BACKUP);
         events.addAll(endWaiting(job, job.waiting(), Outcome.LOST, why, now));
       } else if (!job.spec().restartsWhenLost()) {
         // The lost books may have run it to its end: nobody can tell.
-        events.add(new BooksEvent.Held(job.number(), at, null, FromBackup.MAY_HAVE_RUN));
+        events.add(new BooksEvent.Held(job.number(), at, null, PendingReasons.MAY_HAVE_RUN.text()));
       }
     }
     return Decision.done(0, events);
@@ -346,18 +349,18 @@ final class HomeCommands {
         if (!isOverdue) {
           continue;
         }
-        String why = "no node can restore its checkpoint: " + none.why();
+        Reason why = InterruptionReasons.noHostForCheckpoint(none.why());
         if (job.spec().restartsWhenLost()) {
           events.add(
               new BooksEvent.ImageLost(
-                  job.number(), position, task.image().blob(), why, now.epochMillis()));
+                  job.number(), position, task.image().blob(), why.text(), now.epochMillis()));
         } else {
           events.addAll(
               endWaiting(
                   job,
                   TaskRuns.of(List.of(Run.of(position))),
                   Outcome.LOST,
-                  new Exit(null, null, why),
+                  Exit.withoutStatus(why),
                   now));
         }
       }
@@ -383,16 +386,9 @@ final class HomeCommands {
     String command = job.spec().command().isEmpty() ? "" : job.spec().command().get(0);
     Exit exit =
         missing
-            ? Exit.code(127).because(missing(command))
-            : Exit.code(126).because(command + ": not executable on any host");
+            ? Exit.code(127).withReason(ExitReasons.commandNotFound(command))
+            : Exit.code(126).withReason(ExitReasons.notExecutable(command));
     return new Decision(endWaiting(job, job.waiting(), Outcome.FAILED, exit, now), null);
-  }
-
-  /** The kernel says the same of a file that is there and whose interpreter is not. */
-  private static String missing(String command) {
-    return command.contains("/")
-        ? command + ", or the interpreter in its first line, was not found on any host"
-        : command + ": not found on any host";
   }
 
   private Decision imageKept(BooksCommand.ImageKept kept) {
@@ -421,27 +417,18 @@ final class HomeCommands {
     if (!kept && !earlier) {
       return Decision.NOTHING;
     }
-    String then = kept ? "; " + fallback(element.earlier()) : "";
+    Reason unreadable = InterruptionReasons.checkpointUnreadable(damaged.why());
+    Reason why =
+        kept ? InterruptionReasons.withFallback(unreadable, element.earlier()) : unreadable;
     return new Decision(
         List.of(
             new BooksEvent.ImageLost(
-                task.job(),
-                task.position(),
-                damaged.image(),
-                "its checkpoint can't be read: " + damaged.why() + then,
-                now.epochMillis())),
+                task.job(), task.position(), damaged.image(), why.text(), now.epochMillis())),
         null);
   }
 
   private static boolean is(Image image, Blob blob) {
     return image != null && image.blob().equals(blob);
-  }
-
-  /** From where it goes on instead. */
-  static String fallback(Image from) {
-    return from == null
-        ? "it begins again"
-        : "it goes on from its checkpoint of " + Instant.ofEpochMilli(from.takenAtMillis());
   }
 
   /**

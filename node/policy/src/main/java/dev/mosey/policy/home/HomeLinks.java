@@ -12,6 +12,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -431,7 +432,7 @@ public final class HomeLinks {
   }
 
   /** What the job names is damaged at home: no host is to blame for having failed to get it. */
-  void lostInput(long job, String why) {
+  void lostInput(long job, Reason why) {
     lostInputs.lost(job, why);
     trust.forgive(task -> task.job() == job);
     refusals

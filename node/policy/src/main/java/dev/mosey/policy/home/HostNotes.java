@@ -133,7 +133,7 @@ final class HostNotes {
   private void ended(TaskKey task, TaskState element, NodeName node, GuestState.Ended ended) {
     Exit exit = ended.exit();
     // Who was stopped for a limit, or by hand, says nothing.
-    if (!element.isPlaced() || element.cancelled() || exit.why() != null) {
+    if (!element.isPlaced() || element.cancelled() || exit.cause() != null) {
       return;
     }
     long ran = ended.endedAtMillis() - ended.startedAtMillis();

@@ -1,9 +1,12 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -200,9 +203,11 @@ public final class Job implements Listed {
     return held;
   }
 
-  /** Why all of it is held, in one line; null when it is not, or because somebody asked for it. */
-  public String heldFor() {
-    return heldFor;
+  /** Returns why the whole job is held, or null if it is not. */
+  public Reason holdReason() {
+    // Only the restore of a backup holds a whole job without being asked to.
+    Reason automatic = Reason.of(Cause.FROM_BACKUP, heldFor);
+    return held && automatic == null ? PendingReasons.HELD : automatic;
   }
 
   /** Those of the waiting tasks that wait until released though the job does not; only to read. */

@@ -1,8 +1,10 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
 /** What the passing of time and the operator's word prove. */
@@ -44,7 +46,10 @@ final class LeaseExpiry {
         }
         long lease = HomeLinks.leaseOf(books.job(task.job()).spec(), books.limits());
         if (now.bootMillis() >= links.lapsesAt(task, element, lease)) {
-          String why = node + (heard ? " has it no more" : " was silent for its lease");
+          Reason why =
+              heard
+                  ? InterruptionReasons.missingOnHost(node)
+                  : InterruptionReasons.leaseExpired(node, lease);
           reader.lost(task, element, Proof.LEASE_LAPSED, why, heard ? 0 : lastWord(node));
         }
       }
@@ -77,7 +82,7 @@ final class LeaseExpiry {
     }
     ReportReader reader = new ReportReader(books, links, now);
     for (TaskKey task : books.placedAt(node)) {
-      String why = node + " was forgotten";
+      Reason why = InterruptionReasons.hostForgotten(node);
       reader.lost(task, books.elementOf(task), Proof.FORGOTTEN, why, lastWord(node));
     }
     return new Decision(

@@ -3,10 +3,8 @@ package dev.mosey.policy.home;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
-import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
-import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +15,7 @@ import java.util.TreeMap;
  * waits of them ends. Nothing of it is journalled: who is tried again finds it out anew.
  */
 final class LostInputs {
-  private final Map<Long, String> reasons = new TreeMap<>();
+  private final Map<Long, Reason> reasons = new TreeMap<>();
 
   LostInputs copy() {
     LostInputs copy = new LostInputs();
@@ -25,7 +23,7 @@ final class LostInputs {
     return copy;
   }
 
-  void lost(long job, String why) {
+  void lost(long job, Reason why) {
     reasons.put(job, why);
   }
 
@@ -44,29 +42,10 @@ final class LostInputs {
         (number, why) -> {
           Job job = books.job(number);
           if (job != null && !job.waiting().isEmpty()) {
-            Exit exit = Exit.code(Deliveries.OWN_FAILURE).because(why);
+            Exit exit = Exit.code(Deliveries.OWN_FAILURE).withReason(why);
             events.addAll(HomeCommands.endWaiting(job, job.waiting(), Outcome.FAILED, exit, now));
           }
         });
     return events;
-  }
-
-  /** Why it can't begin, in words of who submitted it. */
-  static String why(JobSpec spec, Blob lost, NodeName home) {
-    String what;
-    if (lost.equals(spec.entries())) {
-      what = "its list (--each-line)";
-    } else if (lost.equals(spec.env())) {
-      what = "its environment";
-    } else if (lost.equals(spec.stdin())) {
-      what = "its standard input";
-    } else if (lost.equals(spec.jar())) {
-      what = "its jar";
-    } else if (lost.equals(spec.script())) {
-      what = "its script";
-    } else {
-      what = "its files (--in)";
-    }
-    return what + " can't be read any more on the disk of " + home + ", its home: submit it again";
   }
 }

@@ -1,6 +1,7 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Proof;
@@ -8,6 +9,7 @@ import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import java.util.ArrayList;
@@ -114,7 +116,7 @@ final class OneTurn {
       case BooksCommand.InputLost lost -> {
         Job job = books.job(lost.job());
         if (job != null && !job.isEnded() && !links.lostInputs().has(job.number())) {
-          String why = LostInputs.why(job.spec(), lost.blob(), books.home());
+          Reason why = ExitReasons.inputLost(job.spec(), lost.blob(), books.home());
           links.lostInput(job.number(), why);
           touchHosts(job.number(), null);
         }
@@ -271,10 +273,10 @@ final class OneTurn {
     Suspicion suspicion = new Suspicion(books.lost(), books.limits(), now);
     for (TaskKey task : suspects) {
       TaskState element = books.elementOf(task);
-      String why = element == null ? null : suspicion.against(task.job(), element);
+      Reason why = element == null ? null : suspicion.against(task.job(), element);
       if (why != null) {
         List<Run> alone = List.of(Run.of(task.position()));
-        apply(new BooksEvent.Held(task.job(), now.epochMillis(), alone, why));
+        apply(new BooksEvent.Held(task.job(), now.epochMillis(), alone, why.text()));
       }
     }
   }

@@ -2,6 +2,8 @@ package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -237,9 +239,9 @@ final class OrdersWriter {
     switch (guest.state()) {
       case GuestState.AsksToMove asks -> orders.add(new Order.Moved(id, incarnation, asks.move()));
       case GuestState.Preparing() ->
-          orders.add(new Order.Stop(id, incarnation, 0, "it is not to run here"));
+          orders.add(Order.Stop.of(id, incarnation, 0, InterruptionReasons.NOT_ASSIGNED));
       case GuestState.Running running ->
-          orders.add(new Order.Stop(id, incarnation, 0, "it is not to run here"));
+          orders.add(Order.Stop.of(id, incarnation, 0, InterruptionReasons.NOT_ASSIGNED));
       case GuestState.Refused refused -> orders.add(new Order.Drop(id, incarnation));
       case GuestState.Ended ended -> orders.add(new Order.Drop(id, incarnation));
       case GuestState.Left left -> {
@@ -270,7 +272,7 @@ final class OrdersWriter {
 
   private Order stop(TaskKey task, TaskState element, ProcessId id) {
     long grace = books.job(task.job()).spec().graceMillis();
-    return new Order.Stop(id, element.incarnation(), grace, "cancelled");
+    return Order.Stop.of(id, element.incarnation(), grace, ExitReasons.CANCELLED);
   }
 
   private Order start(TaskKey task, TaskState element, ProcessId id, HostLink link) {

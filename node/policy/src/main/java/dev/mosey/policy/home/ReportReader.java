@@ -3,16 +3,20 @@ package dev.mosey.policy.home;
 import dev.mosey.policy.end.Verdict;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -64,10 +68,10 @@ final class ReportReader {
             !books.fromBackup().has(task.job(), element.incarnation())
                 && (link == null || element.host().session() >= link.answersSince());
         if (known && element.host().session() < host.session() && !spokenOf.contains(task)) {
-          String why = host.node() + " was restarted";
+          Reason why = InterruptionReasons.hostRestarted(host.node());
           lost(task, element, Proof.HOST_WORD, why, now.epochMillis());
         } else if (known && links.isGivenUp(books, task, now)) {
-          notTaken(task, element, host.node() + " did not take it");
+          notTaken(task, element, InterruptionReasons.notAcknowledged(host.node()));
         }
       }
     }
@@ -170,7 +174,7 @@ final class ReportReader {
       return;
     }
     if (left.image() == null && !books.job(task.job()).spec().restartsWhenLost()) {
-      end(task, element, Outcome.LOST, unseen(left.ends(), left.why()), host);
+      end(task, element, Outcome.LOST, unseen(left.ends(), left.reason()), host);
       return;
     }
     Image from = left.image() != null ? left.image() : element.resumeFrom();
@@ -183,7 +187,7 @@ final class ReportReader {
     boolean byHost = frozen != null && frozen != FrozenBy.HAND && !FreezeOrders.isWished(element);
     long rest = byHost ? books.limits().retry().restMillis(element.freezes()) : 0;
     long notBefore = rest == 0 ? 0 : now.epochMillis() + rest;
-    requeue(task, element, Proof.HOST_WORD, from, left.why(), false, 0, notBefore, frozen);
+    requeue(task, element, Proof.HOST_WORD, from, left.reason(), false, 0, notBefore, frozen);
   }
 
   private void refused(TaskKey task, TaskState element, GuestState.Refused refused) {
@@ -204,9 +208,11 @@ final class ReportReader {
     }
     boolean lacksImage = refused.code() == RefusalCode.NO_IMAGE && element.image() != null;
     Image from = lacksImage ? afterNoImage(task, element) : element.resumeFrom();
-    String why = element.host().node() + ": " + refused.why();
+    Reason why =
+        NodeReasons.named(
+            element.host().node(), NodeReasons.refused(refused.code(), refused.why()));
     if (!Objects.equals(from, element.image())) {
-      why += "; " + HomeCommands.fallback(from);
+      why = InterruptionReasons.withFallback(why, from);
     }
     requeue(task, element, Proof.REFUSED, from, why, false);
   }
@@ -224,8 +230,7 @@ final class ReportReader {
 
   /** An earlier checkpoint is no way out: the task has changed its files even more since then. */
   private void restartWithoutImage(TaskKey task, TaskState element, GuestState.Refused refused) {
-    String why =
-        "its checkpoint cannot be restored on " + element.host().node() + ": " + refused.why();
+    Reason why = InterruptionReasons.restoreFailed(element.host().node(), refused.why());
     if (books.job(task.job()).spec().restartsWhenLost()) {
       requeue(task, element, Proof.REFUSED, null, why, false);
     } else {
@@ -260,9 +265,7 @@ final class ReportReader {
       end(task, element, Outcome.DONE, ended, host);
     } else if (element.failures() < tries(spec, exit)) {
       boolean unlucky = verdict == Verdict.UNLUCKY;
-      boolean says = unlucky || spec.retryMemory() != null && exit.why() != null;
-      String what = says ? exit.why() : "failed with " + Verdict.shown(exit).shellStatus();
-      String why = what + " on " + host.node();
+      Reason why = InterruptionReasons.failed(host.node(), Verdict.shown(exit));
       Image from = unlucky ? element.resumeFrom() : null;
       long rest = books.limits().retry().restMillis(element.failures());
       long notBefore = rest == 0 ? 0 : now.epochMillis() + rest;
@@ -279,7 +282,7 @@ final class ReportReader {
    */
   private int tries(JobSpec spec, Exit exit) {
     boolean elsewhere = Verdict.of(exit) == Verdict.UNLUCKY && spec.restartsWhenLost();
-    int least = Exit.NOT_SAVED.equals(exit.why()) ? UNSAVED_MOST : books.limits().poisonAfter() - 1;
+    int least = exit.cause() == Cause.NOT_SAVED ? UNSAVED_MOST : books.limits().poisonAfter() - 1;
     return elsewhere ? Math.max(spec.retries(), least) : spec.retries();
   }
 
@@ -299,7 +302,7 @@ final class ReportReader {
    *
    * @param hostLostAt when its host was lost, epoch milliseconds
    */
-  void lost(TaskKey task, TaskState element, Proof proof, String why, long hostLostAt) {
+  void lost(TaskKey task, TaskState element, Proof proof, Reason why, long hostLostAt) {
     if (element.cancelled()) {
       cancelled(task, element, proof, unseen(OutputEnds.NONE, null), element.host());
     } else if (books.job(task.job()).spec().restartsWhenLost()) {
@@ -311,7 +314,7 @@ final class ReportReader {
   }
 
   /** What never ran may always begin elsewhere, also what is to run no second time. */
-  private void notTaken(TaskKey task, TaskState element, String why) {
+  private void notTaken(TaskKey task, TaskState element, Reason why) {
     if (element.cancelled() || mayHaveRun(task, element)) {
       lost(task, element, Proof.LEASE_LAPSED, why, 0);
     } else {
@@ -331,7 +334,7 @@ final class ReportReader {
   }
 
   private void requeue(
-      TaskKey task, TaskState element, Proof proof, Image from, String why, boolean failure) {
+      TaskKey task, TaskState element, Proof proof, Image from, Reason why, boolean failure) {
     requeue(task, element, proof, from, why, failure, 0, 0, null);
   }
 
@@ -340,7 +343,7 @@ final class ReportReader {
       TaskState element,
       Proof proof,
       Image from,
-      String why,
+      Reason why,
       boolean failure,
       long hostLostAt,
       long notBefore,
@@ -352,12 +355,13 @@ final class ReportReader {
             element.incarnation(),
             proof,
             from,
-            why,
+            Reason.textOf(why),
             failure,
             now.epochMillis(),
             hostLostAt,
             notBefore,
-            frozen));
+            frozen,
+            Reason.causeOf(why)));
   }
 
   /** When it began by this home's clock: the host's may be minutes off. 0 = it never did. */
@@ -367,8 +371,8 @@ final class ReportReader {
   }
 
   /** Of what did not end by itself only its output is known, and why it is over. */
-  private static GuestState.Ended unseen(OutputEnds ends, String why) {
-    return new GuestState.Ended(why == null ? null : new Exit(null, null, why), ends, 0, 0);
+  private static GuestState.Ended unseen(OutputEnds ends, Reason why) {
+    return new GuestState.Ended(why == null ? null : Exit.withoutStatus(why), ends, 0, 0);
   }
 
   /** It is over as its user wishes: for good, or to begin again. */
@@ -388,12 +392,13 @@ final class ReportReader {
         state.incarnation(),
         proof,
         null,
-        "it was told to begin again",
+        InterruptionReasons.RESTART_REQUESTED.text(),
         false,
         atMillis,
         0,
         0,
-        null);
+        null,
+        InterruptionReasons.RESTART_REQUESTED.cause());
   }
 
   private void end(

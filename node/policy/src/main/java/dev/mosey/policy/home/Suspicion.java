@@ -1,7 +1,9 @@
 package dev.mosey.policy.home;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -14,8 +16,6 @@ import java.util.TreeSet;
  * excuse each other for ever.
  */
 final class Suspicion {
-  private static final List<String> NUMBERS =
-      List.of("no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten");
 
   private final LostNodes lost;
   private final BooksLimits limits;
@@ -28,7 +28,7 @@ final class Suspicion {
   }
 
   /** Why the task is to be held, in one line; null when it is not. */
-  String against(long job, TaskState element) {
+  Reason against(long job, TaskState element) {
     if (limits.poisonAfter() == 0 || element.phase() != TaskState.Phase.WAITING) {
       return null;
     }
@@ -46,16 +46,13 @@ final class Suspicion {
     return held ? words(all, element) : null;
   }
 
-  private static String words(Set<NodeName> nodes, TaskState element) {
+  private static Reason words(Set<NodeName> nodes, TaskState element) {
     List<NodeName> inOrder = new ArrayList<>();
     for (TaskState.Loss loss : element.losses()) {
       if (nodes.contains(loss.node()) && !inOrder.contains(loss.node())) {
         inOrder.add(loss.node());
       }
     }
-    int count = inOrder.size();
-    String number = count < NUMBERS.size() ? NUMBERS.get(count) : Integer.toString(count);
-    String died = count == 1 ? " node died while it ran: " : " nodes died while it ran: ";
-    return number + died + String.join(", ", inOrder.stream().map(NodeName::value).toList());
+    return PendingReasons.hostsDied(inOrder);
   }
 }

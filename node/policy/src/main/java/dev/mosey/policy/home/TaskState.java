@@ -2,13 +2,17 @@ package dev.mosey.policy.home;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -48,6 +52,7 @@ import java.util.function.UnaryOperator;
  * @param again whether it is to begin again when it has ended, whose end is asked for
  * @param attempts where it ran before it went back to the queue, the newest last, at most {@link
  *     #ATTEMPTS_KEPT}
+ * @param cause the code for {@code why}
  */
 public record TaskState(
     int position,
@@ -76,7 +81,8 @@ public record TaskState(
     FrozenBy frozen,
     int freezes,
     boolean again,
-    List<Attempt> attempts) {
+    List<Attempt> attempts,
+    Cause cause) {
   /** So many moves of each task are kept in memory; the rest is in the ledger. */
   public static final int MOVES_KEPT = 32;
 
@@ -100,6 +106,7 @@ public record TaskState(
    * @param interruption how its host stopped it; null if it failed or the user restarted it
    * @param resumedFromMillis when the image was taken from which the next attempt started; 0 if
    *     that started from the beginning, null if it has not been placed
+   * @param cause the code for {@code why}
    */
   public record Attempt(
       NodeName host,
@@ -108,7 +115,14 @@ public record TaskState(
       long endedAtMillis,
       String why,
       @JsonInclude(JsonInclude.Include.NON_NULL) Interruption interruption,
-      @JsonInclude(JsonInclude.Include.NON_NULL) Long resumedFromMillis) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) Long resumedFromMillis,
+      Cause cause) {
+
+    /** Derives the cause from the text if an older version wrote no code. */
+    public Attempt {
+      cause = Cause.resolve(cause, why);
+    }
+
     Attempt followedBy(String newWhy, Long newResumedFromMillis) {
       return new Attempt(
           host,
@@ -117,7 +131,8 @@ public record TaskState(
           endedAtMillis,
           newWhy,
           interruption,
-          newResumedFromMillis);
+          newResumedFromMillis,
+          cause);
     }
   }
 
@@ -148,12 +163,23 @@ public record TaskState(
     ENDED
   }
 
-  /** Copies the lists; absent ones become empty. */
+  /** Copies the lists, and fills in what older versions did not write. */
   public TaskState {
     moves = moves == null ? List.of() : List.copyOf(moves);
     losses = losses == null ? List.of() : List.copyOf(losses);
     failedOn = failedOn == null ? List.of() : List.copyOf(failedOn);
     attempts = attempts == null ? List.of() : List.copyOf(attempts);
+    cause = Cause.resolve(cause, why);
+  }
+
+  /** Returns why the task was last requeued or failed to migrate, or null. */
+  public Reason reason() {
+    return Reason.of(cause, why);
+  }
+
+  /** Returns why this task alone is held, or null. */
+  public Reason holdReason() {
+    return Reason.of(FreezeOrders.isWished(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
 
   /** A task that waits and was given out {@code incarnation} times. */
@@ -243,6 +269,7 @@ public record TaskState(
     Draft draft = new Draft(this);
     draft.move = Math.max(move, attempt);
     draft.why = reason;
+    draft.cause = Cause.MIGRATION_FAILED;
     return draft.done();
   }
 
@@ -261,15 +288,29 @@ public record TaskState(
     if (ran && host != null) {
       Attempt attempt =
           new Attempt(
-              host.node(), incarnation, sinceMillis, e.at(), e.why(), interruption(e), null);
+              host.node(),
+              incarnation,
+              sinceMillis,
+              e.at(),
+              e.why(),
+              interruption(e),
+              null,
+              e.cause());
       draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
     } else if (cameByMove()) {
       // The target never ran the task, so the migration is listed as an interruption, not as a
       // move.
-      String failure = "migration failed: " + e.why();
+      Reason failure = InterruptionReasons.migrationFailed(e.why());
       Attempt attempt =
           new Attempt(
-              lastRanOn(), incarnation - 1, sinceMillis, e.at(), failure, Interruption.SAVED, null);
+              lastRanOn(),
+              incarnation - 1,
+              sinceMillis,
+              e.at(),
+              failure.text(),
+              Interruption.SAVED,
+              null,
+              failure.cause());
       draft.attempts = newest(attempts, attempt, ATTEMPTS_KEPT);
       draft.moves = moves.subList(0, moves.size() - 1);
       draft.movesCount--;
@@ -284,6 +325,7 @@ public record TaskState(
     draft.again = false;
     draft.sinceMillis = e.at();
     draft.why = e.why();
+    draft.cause = e.cause();
     draft.notBeforeMillis = e.notBefore();
     if (e.countsAsFailure() && host != null) {
       List<NodeName> others = failedOn.stream().filter(n -> !n.equals(host.node())).toList();
@@ -345,6 +387,7 @@ public record TaskState(
       }
     }
     draft.why = reason;
+    draft.cause = Cause.CHECKPOINT_LOST;
     return draft.done();
   }
 
@@ -404,7 +447,7 @@ public record TaskState(
   TaskState cleared(int of) {
     Draft draft = new Draft(this);
     draft.losses = losses.stream().filter(loss -> loss.incarnation() != of).toList();
-    draft.held = FreezeOrders.isWished(this) ? FreezeOrders.BY_HAND : null;
+    draft.held = FreezeOrders.isWished(this) ? PendingReasons.FROZEN.text() : null;
     return draft.done();
   }
 
@@ -453,6 +496,7 @@ public record TaskState(
     private long sinceMillis;
     private RecordedEnd ending;
     private String why;
+    private Cause cause;
     private List<Loss> losses = List.of();
     private String held;
     private Image earlier;
@@ -486,6 +530,7 @@ public record TaskState(
       sinceMillis = of.sinceMillis;
       ending = of.ending;
       why = of.why;
+      cause = of.cause;
       losses = of.losses;
       held = of.held;
       earlier = of.earlier;
@@ -547,7 +592,8 @@ public record TaskState(
           frozen,
           freezes,
           again,
-          attempts);
+          attempts,
+          cause);
     }
   }
 }

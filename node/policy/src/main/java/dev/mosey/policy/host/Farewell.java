@@ -1,6 +1,7 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.protocol.job.Kind;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /** All guests leave, because this daemon ends. */
@@ -11,7 +12,7 @@ final class Farewell {
     this.handling = handling;
   }
 
-  void leaveAll(String why) {
+  void leaveAll(Reason why) {
     handling.table.mode = GuestsInput.Mode.BLOCKED;
     for (Guest guest : handling.table.all()) {
       leave(guest, why);
@@ -22,7 +23,7 @@ final class Farewell {
    * Another daemon takes over: what it can't take leaves now, and what is in the middle of
    * something comes to its end first. Only the home decides about a move that it was asked for.
    */
-  void handOver(String why) {
+  void handOver(Reason why) {
     handling.table.mode = GuestsInput.Mode.BLOCKED;
     handling.table.handsOver = true;
     for (Guest guest : handling.table.all()) {
@@ -34,20 +35,20 @@ final class Farewell {
     }
   }
 
-  private void stay(Guest guest, String why) {
+  private void stay(Guest guest, Reason why) {
     switch (guest.phase()) {
       case OFFERING -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         handling.runOn(guest);
       }
       case PAUSING -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         GuestDraft draft = GuestDraft.of(guest);
         draft.move = null;
         handling.put(draft);
       }
       case PACKED -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         handling.resume(guest);
       }
       case QUEUED,
@@ -91,11 +92,12 @@ final class Farewell {
     return steady && guest.bodyThere() && canBeCarried(guest);
   }
 
-  private void leave(Guest guest, String why) {
+  private void leave(Guest guest, Reason why) {
     switch (guest.phase()) {
-      case QUEUED, PREPARING -> handling.refuse(GuestDraft.of(guest), RefusalCode.BLOCKED, why);
+      case QUEUED, PREPARING ->
+          handling.refuse(GuestDraft.of(guest), RefusalCode.BLOCKED, why.text());
       case RUNNING, OFFERING -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         if (HostTimeouts.savesItself(guest.spec())) {
           handling.put(leaving(guest, Guest.Phase.PAUSING, why));
           handling.add(new GuestsEffect.PauseBody(guest.id(), guest.incarnation()));
@@ -104,12 +106,12 @@ final class Farewell {
         }
       }
       case PAUSING -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         handling.put(leaving(guest, Guest.Phase.PAUSING, why));
       }
       // Paused and packed: the image goes on, whatever the home decides about the move.
       case PACKED, ASKING, PARKED -> {
-        handling.moveOff(guest, why);
+        handling.moveOff(guest, why.text());
         handling.leave(guest, why);
       }
       case STARTING, FROZEN -> stop(guest, why);
@@ -117,14 +119,14 @@ final class Farewell {
     }
   }
 
-  void stop(Guest guest, String why) {
+  void stop(Guest guest, Reason why) {
     handling.put(leaving(guest, Guest.Phase.STOPPING, why));
     handling.add(
         new GuestsEffect.StopBody(
             guest.id(), guest.incarnation(), guest.spec().graceMillis(), why));
   }
 
-  private static GuestDraft leaving(Guest guest, Guest.Phase phase, String why) {
+  private static GuestDraft leaving(Guest guest, Guest.Phase phase, Reason why) {
     GuestDraft draft = GuestDraft.of(guest);
     draft.phase = phase;
     draft.move = null;

@@ -1,5 +1,7 @@
 package dev.mosey.policy.host;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.policy.lease.Lease;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -8,6 +10,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -33,7 +36,7 @@ import java.util.Map;
  * @param exit how it ended, or null
  * @param outputTaken whether the home has all output of what has ended
  * @param refusal why it never ran, or null
- * @param why one line about its end or refusal, or null
+ * @param why the reason for its end or refusal, or null; older daemons hand over only a text
  * @param leaving why it is to leave this host although its home did not ask for it, or null
  * @param arrivedAtMillis when it came here, epoch milliseconds
  * @param startedAtMillis when its body started, epoch milliseconds; 0 before
@@ -65,8 +68,8 @@ public record Guest(
     Exit exit,
     boolean outputTaken,
     RefusalCode refusal,
-    String why,
-    String leaving,
+    @JsonProperty("reason") @JsonAlias("why") Reason why,
+    @JsonProperty("leaving_reason") @JsonAlias("leaving") Reason leaving,
     long arrivedAtMillis,
     long startedAtMillis,
     long endedAtMillis,

@@ -1,5 +1,7 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -128,8 +130,8 @@ final class GuestBodies {
         if (hadEnded(guest, e.exit())) {
           over(guest, e, e.exit());
         } else {
-          handling.moveOff(guest, "its program was gone");
-          handling.over(withoutBody(guest), Guest.Phase.LEFT, "its program was gone");
+          handling.moveOff(guest, InterruptionReasons.PROCESS_GONE.text());
+          handling.over(withoutBody(guest), Guest.Phase.LEFT, InterruptionReasons.PROCESS_GONE);
         }
       }
       case ASKING -> {
@@ -159,7 +161,7 @@ final class GuestBodies {
     boolean lapsed = exit.signal() != null && !guest.lease().coversAt(handling.now.bootMillis());
     draft.ends = e.ends();
     if (lapsed) {
-      handling.over(draft, Guest.Phase.LEFT, "lease lapsed");
+      handling.over(draft, Guest.Phase.LEFT, InterruptionReasons.LEASE_NOT_RENEWED);
     } else if (leaves(guest, exit)) {
       handling.over(draft, Guest.Phase.LEFT, guest.leaving());
     } else {
@@ -171,7 +173,8 @@ final class GuestBodies {
       if (guest.startedAtMillis() > 0) {
         table.ahead.ran(e.epochMillis() - guest.startedAtMillis());
       }
-      handling.over(draft, e.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING, exit.why());
+      handling.over(
+          draft, e.outputTaken() ? Guest.Phase.ENDED : Guest.Phase.DRAINING, exit.reason());
     }
   }
 
@@ -182,9 +185,9 @@ final class GuestBodies {
    */
   private static boolean leaves(Guest guest, Exit exit) {
     return guest.leaving() != null
-        && (guest.leaving().equals(exit.why())
-            || Exit.NOT_SAVED.equals(exit.why())
-            || exit.why() == null && exit.signal() != null);
+        && (guest.leaving().cause() == exit.cause()
+            || exit.cause() == Cause.NOT_SAVED
+            || exit.cause() == null && exit.signal() != null);
   }
 
   private static GuestDraft withoutBody(Guest guest) {
@@ -200,7 +203,7 @@ final class GuestBodies {
     }
     switch (guest.phase()) {
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, PARKED, FROZEN, STOPPING -> {
-        handling.moveOff(guest, e.why());
+        handling.moveOff(guest, e.why().text());
         GuestDraft draft = withoutBody(guest);
         draft.ends = e.ends();
         handling.over(draft, Guest.Phase.LEFT, e.why());

@@ -6,6 +6,7 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -31,8 +32,8 @@ final class GuestDraft {
   Exit exit;
   boolean outputTaken;
   RefusalCode refusal;
-  String why;
-  String leaving;
+  Reason why;
+  Reason leaving;
   long startedAtMillis;
   long endedAtMillis;
   long cpuMillis;

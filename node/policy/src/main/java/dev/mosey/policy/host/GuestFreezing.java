@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
@@ -97,22 +98,14 @@ final class GuestFreezing {
   /** It stands still: it leaves with what was packed, or stays as it is when that is nothing. */
   void stands(GuestDraft draft) {
     if (draft.image != null) {
-      handling.leave(draft.done(), "frozen" + (draft.frozen == FrozenBy.HAND ? "" : why(draft)));
+      handling.leave(
+          draft.done(), InterruptionReasons.frozen(draft.frozen, handling.table.self.node()));
     } else if (draft.frozen == FrozenBy.HAND) {
       draft.phase = Guest.Phase.FROZEN;
       handling.put(draft);
     } else {
       handling.resume(draft.done());
     }
-  }
-
-  private String why(GuestDraft draft) {
-    String node = handling.table.self.node().value();
-    return switch (draft.frozen) {
-      case MEMORY -> ": " + node + " was short of memory";
-      case OWNER -> ": " + node + " was needed by its own cluster, or by a better partner";
-      case LOAD, HAND, UNKNOWN -> ": " + node + " had too much to do";
-    };
   }
 
   private void goOn(Guest guest) {

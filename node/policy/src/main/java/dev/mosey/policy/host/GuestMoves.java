@@ -1,11 +1,13 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.ImageTaken;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.OfferAnswer;
@@ -191,7 +193,7 @@ final class GuestMoves {
             : handling.now.bootMillis() + table.settings.takeMillis();
     draft.move = guest.move().pausedAt(guest.move().pausedAtMillis(), until);
     if (!handling.put(draft).asks()) {
-      String why = "moves to " + guest.move().node();
+      Reason why = InterruptionReasons.migrated(guest.move().node());
       handling.add(new GuestsEffect.KillBody(guest.id(), guest.incarnation(), why));
     }
   }

@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.Map;
@@ -65,11 +66,11 @@ public sealed interface GuestsEffect {
   record ResumeBody(ProcessId id, int incarnation) implements GuestsEffect {}
 
   /** End it: SIGTERM, and SIGKILL after the grace. Also when it stands still. */
-  record StopBody(ProcessId id, int incarnation, long graceMillis, String why)
+  record StopBody(ProcessId id, int incarnation, long graceMillis, Reason why)
       implements GuestsEffect {}
 
   /** End it at once; what it still says is of no use. */
-  record KillBody(ProcessId id, int incarnation, String why) implements GuestsEffect {}
+  record KillBody(ProcessId id, int incarnation, Reason why) implements GuestsEffect {}
 
   /** The keeper is to end the body at this moment of the boot-time clock, not before. */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements GuestsEffect {}

@@ -5,6 +5,7 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.ImageTaken;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.OfferAnswer;
@@ -110,7 +111,7 @@ public sealed interface GuestsInput {
    *
    * @param ends how much output it has produced
    */
-  record BodyLost(ProcessId id, int incarnation, String why, OutputEnds ends)
+  record BodyLost(ProcessId id, int incarnation, Reason why, OutputEnds ends)
       implements GuestsInput {}
 
   /** The home has acknowledged all output of a body that has ended. */
@@ -184,7 +185,7 @@ public sealed interface GuestsInput {
    *
    * @param why one line
    */
-  record LeaveAll(String why) implements GuestsInput {}
+  record LeaveAll(Reason why) implements GuestsInput {}
 
   /**
    * This daemon ends and another takes its place at once: commands run on for it, all else leaves.
@@ -192,7 +193,7 @@ public sealed interface GuestsInput {
    *
    * @param why one line
    */
-  record HandOver(String why) implements GuestsInput {}
+  record HandOver(Reason why) implements GuestsInput {}
 
   /** Time has passed; at least four times in the shortest lease, and about once a second. */
   record Tick() implements GuestsInput {}

@@ -1,9 +1,12 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.OfferWithdrawn;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -63,7 +66,7 @@ final class Handling {
   }
 
   /** Nothing of this incarnation will run here; kept until its home drops it. */
-  void over(GuestDraft draft, Guest.Phase phase, String why) {
+  void over(GuestDraft draft, Guest.Phase phase, Reason why) {
     draft.phase = phase;
     draft.why = why;
     draft.move = null;
@@ -79,14 +82,14 @@ final class Handling {
   void refuse(GuestDraft draft, RefusalCode code, String why) {
     draft.refusal = code;
     draft.bodyThere = false;
-    over(draft, Guest.Phase.REFUSED, why);
+    over(draft, Guest.Phase.REFUSED, NodeReasons.refused(code, why));
   }
 
   /**
    * The body is of no use any more: ended, and what is left of the guest waits for its home, which
    * hears that it has left when the body is gone.
    */
-  void leave(Guest guest, String why) {
+  void leave(Guest guest, Reason why) {
     if (guest.bodyThere()) {
       effects.add(new GuestsEffect.KillBody(guest.id(), guest.incarnation(), why));
     }
@@ -162,7 +165,11 @@ final class Handling {
   /** The body goes on where it stands, or at once ends when its lease is over. */
   void resume(Guest guest) {
     if (!guest.bodyThere() || !guest.lease().coversAt(now.bootMillis())) {
-      leave(guest, guest.bodyThere() ? "lease lapsed" : "its program was gone");
+      leave(
+          guest,
+          guest.bodyThere()
+              ? InterruptionReasons.LEASE_NOT_RENEWED
+              : InterruptionReasons.PROCESS_GONE);
       return;
     }
     effects.add(new GuestsEffect.ResumeBody(guest.id(), guest.incarnation()));
@@ -246,8 +253,13 @@ final class Handling {
               guest.move().pausedAtMillis());
       case LEFT ->
           new GuestState.Left(
-              guest.image(), guest.ends(), guest.why(), guest.cutOff(), guest.frozen());
-      case REFUSED -> new GuestState.Refused(guest.refusal(), guest.why());
+              guest.image(),
+              guest.ends(),
+              Reason.textOf(guest.why()),
+              guest.cutOff(),
+              guest.frozen(),
+              Reason.causeOf(guest.why()));
+      case REFUSED -> new GuestState.Refused(guest.refusal(), guest.why().text());
       case ENDED ->
           new GuestState.Ended(
               guest.exit(),

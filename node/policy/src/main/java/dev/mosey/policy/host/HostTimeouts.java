@@ -1,5 +1,6 @@
 package dev.mosey.policy.host;
 
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
@@ -70,8 +71,8 @@ final class HostTimeouts {
       }
       case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN, STOPPING -> {
         if (!covered) {
-          handling.moveOff(guest, "lease lapsed");
-          handling.leave(guest, "lease lapsed");
+          handling.moveOff(guest, InterruptionReasons.LEASE_NOT_RENEWED.text());
+          handling.leave(guest, InterruptionReasons.LEASE_NOT_RENEWED);
         } else {
           running(guest);
         }

@@ -1,9 +1,11 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -60,8 +62,8 @@ final class OrderTaker {
   private boolean isCleared(NodeName home) {
     for (Guest guest : table.of(home)) {
       if (!guest.phase().isOver()) {
-        String why = "the job records of " + home + " are gone";
-        handling.moveRefused(guest, why);
+        Reason why = InterruptionReasons.homeReplaced(home);
+        handling.moveRefused(guest, why.text());
         handling.leave(guest, why);
       }
       drop(table.guest(guest.id(), guest.incarnation()));
@@ -188,8 +190,9 @@ final class OrderTaker {
   private void endOlder(Order.Start start) {
     for (Guest older : java.util.List.copyOf(table.guests(start.id()))) {
       if (!older.phase().isOver() && older.phase() != Guest.Phase.DRAINING) {
-        handling.moveRefused(older, "superseded");
-        handling.leave(older, "superseded by attempt " + start.incarnation());
+        Reason why = InterruptionReasons.superseded(start.incarnation());
+        handling.moveRefused(older, why.text());
+        handling.leave(older, why);
       }
     }
   }
@@ -235,7 +238,7 @@ final class OrderTaker {
           handling.put(draft);
           handling.add(stopping(guest, stop));
         } else {
-          handling.leave(guest, stop.why());
+          handling.leave(guest, stop.reason());
         }
       }
       case STOPPING -> {
@@ -254,20 +257,20 @@ final class OrderTaker {
 
   private static GuestsEffect stopping(Guest guest, Order.Stop stop) {
     return stop.graceMillis() == 0
-        ? new GuestsEffect.KillBody(guest.id(), guest.incarnation(), stop.why())
+        ? new GuestsEffect.KillBody(guest.id(), guest.incarnation(), stop.reason())
         : new GuestsEffect.StopBody(
-            guest.id(), guest.incarnation(), stop.graceMillis(), stop.why());
+            guest.id(), guest.incarnation(), stop.graceMillis(), stop.reason());
   }
 
   private void moved(Guest guest) {
     if (guest == null || guest.phase().isOver() || guest.phase() == Guest.Phase.DRAINING) {
       return;
     }
-    String where = guest.move() == null ? "moved" : "moved to " + guest.move().node();
+    NodeName target = guest.move() == null ? null : guest.move().node();
     if (guest.move() != null) {
       handling.moveOver(guest, guest.move(), null);
     }
-    handling.leave(guest, where);
+    handling.leave(guest, InterruptionReasons.migrated(target));
   }
 
   private void aborted(Guest guest, Order.MoveAborted aborted) {

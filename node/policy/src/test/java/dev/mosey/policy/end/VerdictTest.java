@@ -2,7 +2,10 @@ package dev.mosey.policy.end;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,27 +15,27 @@ class VerdictTest {
   /** Every end that there is: what the kernel says, whether a wish came before it, and whose. */
   @ParameterizedTest
   @CsvSource({
-    "0,  ,                        GOOD, 0,   ",
-    "3,  ,                        BAD,  3,   ",
-    "137,,                        BAD,  137, ",
-    "0,  time limit,              BAD,  143, time limit",
-    "3,  time limit,              BAD,  3,   time limit",
-    "143,time limit,              BAD,  143, time limit",
-    "137,time limit,              BAD,  137, time limit",
-    "0,  idle limit,              BAD,  143, idle limit",
-    "0,  cancelled,               BAD,  143, cancelled",
-    "0,  its host is shut down,   BAD,  143, its host is shut down",
-    "137,it was 9 processes; processes-max is 8, BAD, 137, it was 9 processes; processes-max is 8",
+    "0,   ,              GOOD, 0",
+    "3,   ,              BAD,  3",
+    "137, ,              BAD,  137",
+    "0,   TIME_LIMIT,    BAD,  143",
+    "3,   TIME_LIMIT,    BAD,  3",
+    "143, TIME_LIMIT,    BAD,  143",
+    "137, TIME_LIMIT,    BAD,  137",
+    "0,   IDLE_LIMIT,    BAD,  143",
+    "0,   CANCELLED,     BAD,  143",
+    "0,   HOST_SHUTDOWN, BAD,  143",
+    "137, PROCESS_LIMIT, BAD,  137",
   })
-  void whoWasEndedHasNotEndedWell(
-      int status, String asked, Verdict verdict, int shown, String why) {
+  void whoWasEndedHasNotEndedWell(int status, Cause cause, Verdict verdict, int shown) {
+    Reason asked = cause == null ? null : new Reason(cause, "any text");
     Exit exit = status > 128 ? Exit.signal(status - 128) : Exit.code(status);
 
     Exit said = Verdict.said(exit, false, asked);
 
     assertThat(Verdict.of(said)).isEqualTo(verdict);
     assertThat(said.shellStatus()).isEqualTo(shown);
-    assertThat(said.why()).isEqualTo(why);
+    assertThat(said.reason()).isEqualTo(asked);
     assertThat(Verdict.said(exit, true, asked)).as("it was sooner").isEqualTo(exit);
   }
 
@@ -50,9 +53,21 @@ class VerdictTest {
   void filesThatAreNotThereAreNoEndOfItsNode(int status, Verdict verdict) {
     Exit exit = Exit.code(status).without(List.of("a*", "b"));
 
-    assertThat(exit.why()).isEqualTo("it left no a*, no b");
+    assertThat(exit.why()).as("the text that older homes match").isEqualTo("it left no a*, no b");
     assertThat(Verdict.of(exit)).isEqualTo(verdict);
-    assertThat(Verdict.shown(exit)).isEqualTo(exit);
+    Exit shown = Verdict.shown(exit);
+    assertThat(shown)
+        .isEqualTo(Exit.code(status).withReason(ExitReasons.outputMissing(List.of("a*", "b"))));
+    assertThat(Verdict.of(shown)).isEqualTo(verdict);
+    assertThat(Verdict.shown(shown)).isEqualTo(shown);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"OUT_OF_MEMORY, UNLUCKY", "NOT_SAVED, UNLUCKY", "OUTPUT_MISSING, GOOD", "OTHER, BAD"})
+  void dependsOnTheCodeAndNotOnTheText(Cause cause, Verdict verdict) {
+    for (String text : List.of("reworded", Exit.OUT_OF_MEMORY, "it left no x")) {
+      assertThat(Verdict.of(Exit.code(0).withReason(new Reason(cause, text)))).isEqualTo(verdict);
+    }
   }
 
   @ParameterizedTest

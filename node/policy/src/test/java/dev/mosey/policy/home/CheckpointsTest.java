@@ -8,6 +8,7 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
@@ -163,10 +164,10 @@ class CheckpointsTest {
     refuses(GAMMA);
     assertThat(isChecked(2)).isTrue();
     damaged(2);
-    assertThat(element().why())
+    assertThat(element().reason())
         .isEqualTo(
-            "its checkpoint can't be read: a bit has flipped; it goes on from its checkpoint of"
-                + " 1970-01-01T00:00:00.001Z");
+            InterruptionReasons.withFallback(
+                InterruptionReasons.checkpointUnreadable("a bit has flipped"), kept(1)));
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 
@@ -210,7 +211,7 @@ class CheckpointsTest {
     isLost();
     damaged(2);
     damaged(1);
-    assertThat(element().why()).endsWith("a bit has flipped; it begins again");
+    assertThat(element().why()).endsWith("a bit has flipped; restarting from the beginning");
     assertThat(startedFrom(GAMMA)).isNull();
     home.restart();
     assertThat(element().image()).isNull();
@@ -224,7 +225,7 @@ class CheckpointsTest {
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(2));
     damaged(2);
     refuses(GAMMA);
-    assertThat(element().why()).contains("gamma: wrong bytes; it goes on from its checkpoint of");
+    assertThat(element().why()).contains("gamma: wrong bytes; resuming from the checkpoint of");
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 
@@ -250,7 +251,7 @@ class CheckpointsTest {
       assertThat(startedFrom(host)).isEqualTo(kept(1));
       refuses(host);
     }
-    assertThat(element().why()).endsWith("it begins again");
+    assertThat(element().why()).endsWith("restarting from the beginning");
     assertThat(startedFrom(GAMMA)).isNull();
   }
 

@@ -5,7 +5,7 @@ import static dev.mosey.policy.home.HomeSamples.BETA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.WhyWaiting.Reason;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
@@ -42,8 +42,8 @@ class DependencyTest {
     long second = home.submit(HomeSamples.job().after(after(After.Kind.OK, first)).spec());
     assertThat(home.place(second, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     assertThat(home.machine.view().why(job(second), 0, Map.of(), home.now()))
-        .extracting(WhyWaiting::reason, WhyWaiting::dependency)
-        .containsExactly(Reason.DEPENDENCY, new JobId(HOME, first));
+        .extracting(WhyWaiting::reason)
+        .isEqualTo(PendingReasons.dependency(new JobId(HOME, first)));
     runs(first, 0);
     assertThat(job(second).ready().contains(0)).isTrue();
   }
@@ -110,7 +110,7 @@ class DependencyTest {
     JobId elsewhere = new JobId(NodeName.of("delta"), 9);
     long job = home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
     home.run(new BooksCommand.DependencyEnded(elsewhere, null, List.of(), List.of()));
-    assertThat(job(job).ending(0).exit().why()).contains("not known any more");
+    assertThat(job(job).ending(0).exit().why()).contains("no longer known");
   }
 
   @Test

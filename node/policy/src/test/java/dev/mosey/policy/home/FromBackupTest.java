@@ -7,9 +7,11 @@ import static dev.mosey.policy.home.HomeSamples.BETA;
 import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -66,8 +68,10 @@ class FromBackupTest {
     assertThat(heads()).isEmpty();
     Job job = home.machine.books().job(number);
     WhyWaiting why = home.machine.view().why(job, 0, Map.of(), home.now());
-    assertThat(why.because()).contains("backup");
-    assertThat(why.until()).isEqualTo(home.now().epochMillis() + PATIENCE);
+    assertThat(why.reason())
+        .isEqualTo(
+            PendingReasons.retryDelay(
+                PendingReasons.MAY_STILL_RUN.text(), home.now().epochMillis() + PATIENCE));
     home.report(BETA, guest(number, 1, running()));
     assertThat(home.orders(BETA))
         .as("what these books do not know of is ended")
@@ -102,10 +106,10 @@ class FromBackupTest {
     Job job = home.machine.books().job(number);
     assertThat(home.machine.view().state(job, 1, home.now())).isEqualTo(State.HELD);
     WhyWaiting why = home.machine.view().why(job, 1, Map.of(), home.now());
-    assertThat(why.because()).isEqualTo(FromBackup.MAY_HAVE_RUN);
+    assertThat(why.cause()).isEqualTo(Cause.FROM_BACKUP);
     assertThat(Books.restore(home.machine.books().snapshot(), BooksLimits.USUAL).job(number))
-        .extracting(Job::heldFor)
-        .isEqualTo(FromBackup.MAY_HAVE_RUN);
+        .extracting(Job::holdReason)
+        .isEqualTo(PendingReasons.MAY_HAVE_RUN);
     assertThat(home.machine.view().state(job, 0, home.now()))
         .as("what ran in the backup, and was heard of no more")
         .isEqualTo(State.LOST);
@@ -127,7 +131,7 @@ class FromBackupTest {
       assertThat(job.isEnded()).isTrue();
       assertThat(job.isHeld()).isFalse();
       assertThat(job.ending(0).outcome()).isEqualTo(BooksEvent.Outcome.LOST);
-      assertThat(job.ending(0).exit().why()).isEqualTo(FromBackup.NOBODY_THERE);
+      assertThat(job.ending(0).exit().cause()).isEqualTo(Cause.FROM_BACKUP);
     }
     assertThat(home.machine.books().job(placed).isEnded()).as("it may run").isFalse();
   }

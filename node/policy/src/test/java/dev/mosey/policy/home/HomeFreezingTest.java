@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.event.BooksEvent;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.MoveMode;
@@ -60,8 +61,8 @@ class HomeFreezingTest {
     assertThat(home.place(number, GAMMA, 0)).isEqualTo(new BooksReply.Placed(java.util.List.of()));
     Job job = home.machine.books().job(number);
     assertThat(home.machine.view().states(job, home.now())).isEqualTo(Map.of(State.FROZEN, 1));
-    assertThat(home.machine.view().why(job, 0, Map.of(), home.now()).reason())
-        .isEqualTo(WhyWaiting.Reason.FROZEN);
+    assertThat(home.machine.view().why(job, 0, Map.of(), home.now()).cause())
+        .isEqualTo(Cause.FROZEN);
     thaw(number);
     assertThat(state(number)).isEqualTo(State.WAITING);
     home.place(number, GAMMA, 0);

@@ -17,6 +17,7 @@ import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.MoveMode;
@@ -490,7 +491,14 @@ class HomeMachineTest {
     assertThat(element.attempts())
         .containsExactly(
             new TaskState.Attempt(
-                BETA.node(), 1, placed, home.now().epochMillis(), element.why(), null, null));
+                BETA.node(),
+                1,
+                placed,
+                home.now().epochMillis(),
+                element.why(),
+                null,
+                null,
+                Cause.FAILED));
     home.restart();
     assertThat(home.element(number, 0).attempts()).isEqualTo(element.attempts());
   }

@@ -7,6 +7,7 @@ import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -75,7 +76,7 @@ class HostTrustTest {
     assertThat(home.machine.view().heads(1, Map.of(), home.now()).getFirst().avoid())
         .containsExactly(BETA.node());
     assertThat(home.machine.view().why(job(next), 0, Map.of(), home.now()).refused())
-        .containsEntry(BETA.node(), "left out: " + closed().get(BETA.node()));
+        .containsEntry(BETA.node(), NodeReasons.failing(closed().get(BETA.node())));
     assertThat(placedAt(GAMMA, next)).isTrue();
   }
 

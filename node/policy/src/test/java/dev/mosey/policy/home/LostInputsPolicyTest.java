@@ -10,6 +10,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.After;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
@@ -64,19 +65,21 @@ class LostInputsPolicyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, its list (--each-line)",
-    "1, its environment",
-    "2, its standard input",
-    "3, its jar",
-    "4, its script",
-    "5, its files (--in)"
+    "0, list (--each-line)",
+    "1, environment",
+    "2, standard input",
+    "3, jar",
+    "4, script",
+    "5, input files (--in)"
   })
   void whatWaitsEndsAndNamesWhatIsLost(int kind, String what) {
     isLost(kind);
-    String why = " can't be read any more on the disk of alpha, its home: submit it again";
     for (int task = 1; task <= 3; task++) {
       assertThat(ending(task).outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(ending(task).exit()).isEqualTo(Exit.code(125).because(what + why));
+      assertThat(ending(task).exit())
+          .returns(125, Exit::code)
+          .returns(Cause.INPUT_LOST, Exit::cause);
+      assertThat(ending(task).exit().why()).contains(what);
     }
   }
 

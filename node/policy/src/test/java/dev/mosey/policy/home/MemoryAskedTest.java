@@ -5,7 +5,9 @@ import static dev.mosey.policy.home.HomeSamples.BETA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
@@ -53,9 +55,9 @@ class MemoryAskedTest {
       home.place(number, BETA, 0);
       assertThat(megabytesOrdered()).isEqualTo(megabytes);
       int incarnation = home.element(number, 0).incarnation();
-      Exit exit = Exit.signal(9).because("used 5.2 GB of 4 GB");
+      Exit exit = Exit.signal(9).withReason(ExitReasons.memoryLimit(5324.8, 4096));
       home.report(BETA, guest(number, incarnation, ended(exit)));
-      assertThat(home.element(number, 0).why()).isEqualTo("used 5.2 GB of 4 GB on beta");
+      assertThat(home.element(number, 0).cause()).isEqualTo(Cause.MEMORY_LIMIT);
       home.millis += 3_600_000;
     }
   }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Proof;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;
@@ -43,7 +44,7 @@ class NotTakenTest {
             BooksEvent.Requeued.class,
             event -> {
               assertThat(event.proof()).isEqualTo(Proof.LEASE_LAPSED);
-              assertThat(event.why()).isEqualTo("beta did not take it");
+              assertThat(event.cause()).isEqualTo(Cause.NOT_STARTED);
             });
     assertThat(startedAt - placedAt).isGreaterThan(HomeMachineFixture.LEASE);
     assertThat(home.millis - startedAt).isGreaterThan(HomeMachineFixture.LEASE);

@@ -7,10 +7,12 @@ import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -66,11 +68,10 @@ class PoisonTest {
     assertThat(state(number)).isEqualTo(State.WAITING);
     dies(BETA, number);
     assertThat(state(number)).isEqualTo(State.HELD);
-    assertThat(home.element(number, 0).held())
-        .isEqualTo("two nodes died while it ran: gamma, beta");
+    Reason died = PendingReasons.hostsDied(List.of(GAMMA.node(), BETA.node()));
+    assertThat(home.element(number, 0).holdReason()).isEqualTo(died);
     WhyWaiting why = home.machine.view().why(job(number), 0, Map.of(), home.now());
-    assertThat(why.reason()).isEqualTo(WhyWaiting.Reason.HELD);
-    assertThat(why.because()).isEqualTo("two nodes died while it ran: gamma, beta");
+    assertThat(why.reason()).isEqualTo(died);
     assertThat(home.machine.view().heads(10, Map.of(), home.now())).isEmpty();
     home.place(number, DELTA, 0);
     assertThat(state(number)).isEqualTo(State.HELD);

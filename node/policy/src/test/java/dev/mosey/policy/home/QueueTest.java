@@ -7,11 +7,12 @@ import static dev.mosey.policy.home.HomeSamples.BETA;
 import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.home.WhyWaiting.Reason;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.RefusalCode;
@@ -69,7 +70,7 @@ class QueueTest {
     home.run(new BooksCommand.Hold(job));
     assertThat(order(Map.of())).isEmpty();
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
-    assertThat(why(job, 0).reason()).isEqualTo(Reason.HELD);
+    assertThat(why(job, 0).cause()).isEqualTo(Cause.HELD);
     home.run(new BooksCommand.Release(job));
     assertThat(order(Map.of())).containsExactly(job);
   }
@@ -78,7 +79,7 @@ class QueueTest {
   void aJobIsInTheQueueFromItsTimeOn() {
     long job = home.submit(HomeSamples.job().begin(home.now().epochMillis() + 10).spec());
     assertThat(order(Map.of())).isEmpty();
-    assertThat(why(job, 0).reason()).isEqualTo(Reason.BEGIN);
+    assertThat(why(job, 0).cause()).isEqualTo(Cause.BEGIN_TIME);
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     home.millis += 10;
     home.run(new BooksCommand.Tick());
@@ -95,7 +96,7 @@ class QueueTest {
         .isEqualTo(
             new BooksReply.Placed(List.of(new Assignment(job, List.of(new Run(0, 2)), BETA))));
     assertThat(order(Map.of())).isEmpty();
-    assertThat(why(job, 5).reason()).isEqualTo(Reason.AT_ONCE);
+    assertThat(why(job, 5).cause()).isEqualTo(Cause.ARRAY_LIMIT);
   }
 
   @Test
@@ -140,7 +141,8 @@ class QueueTest {
   void saysHowManyAreAhead() {
     home.submit(HomeSamples.job().spec());
     long second = home.submit(HomeSamples.job().spec());
-    assertThat(why(second, 0)).isEqualTo(new WhyWaiting(Reason.QUEUED, 0, null, 0, 0, 1, Map.of()));
+    assertThat(why(second, 0))
+        .isEqualTo(new WhyWaiting(PendingReasons.queued(1, Map.of()), 0, 0, 0, 1, Map.of(), null));
   }
 
   @Test

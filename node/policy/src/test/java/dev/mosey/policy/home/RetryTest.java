@@ -7,13 +7,18 @@ import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.InterruptionReasons;
+import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.NodeLoss;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -52,9 +57,11 @@ class RetryTest {
     failsAt(BETA, number);
     assertThat(head()).isNull();
     WhyWaiting why = why(number);
-    assertThat(why.reason()).isEqualTo(WhyWaiting.Reason.RESTING);
-    assertThat(why.because()).isEqualTo("failed with 3 on beta");
-    assertThat(why.until()).isEqualTo(home.now().epochMillis() + RULES.pauseMillis());
+    assertThat(why.reason())
+        .isEqualTo(
+            PendingReasons.retryDelay(
+                InterruptionReasons.failed(BETA.node(), Exit.code(3)).text(),
+                home.now().epochMillis() + RULES.pauseMillis()));
     home.place(number, GAMMA, 0);
     assertThat(home.element(number, 0).isPlaced()).isFalse();
     home.millis += RULES.pauseMillis();
@@ -77,11 +84,12 @@ class RetryTest {
       home.report(host, guest(number, home.element(number, 0).incarnation(), refused));
     }
     assertThat(head().avoid()).containsExactlyInAnyOrder(BETA.node(), GAMMA.node());
-    assertThat(why(number).refused()).containsEntry(BETA.node(), "it is not there");
-    assertThat(why(number).until()).isEqualTo(asked + RULES.elsewhereMillis());
+    assertThat(why(number).refused())
+        .containsEntry(BETA.node(), new Reason(Cause.NO_DIRECTORY, "it is not there"));
+    assertThat(why(number).retryAtMillis()).isEqualTo(asked + RULES.elsewhereMillis());
     home.millis += RULES.elsewhereMillis();
     assertThat(head().avoid()).isEmpty();
-    assertThat(why(number).until()).isZero();
+    assertThat(why(number).retryAtMillis()).isZero();
   }
 
   @Test
@@ -91,7 +99,8 @@ class RetryTest {
     home.place(first, BETA, 0);
     GuestState refused = new GuestState.Refused(RefusalCode.NO_USER, "it has no user ann");
     home.report(BETA, guest(first, 1, refused));
-    assertThat(why(second).refused()).containsEntry(BETA.node(), "it has no user ann");
+    assertThat(why(second).refused())
+        .containsEntry(BETA.node(), new Reason(Cause.NO_USER, "it has no user ann"));
     assertThat(head().avoid()).containsExactly(BETA.node());
     home.run(new BooksCommand.Cancel(first, null, "ann"));
     assertThat(head().id().number()).isEqualTo(second);
@@ -106,7 +115,8 @@ class RetryTest {
     long rest = RULES.pauseMillis();
     for (int i = 0; i < 20; i++) {
       failsAt(BETA, number);
-      assertThat(why(number).until()).isEqualTo(home.now().epochMillis() + rest);
+      assertThat(home.element(number, 0).notBeforeMillis())
+          .isEqualTo(home.now().epochMillis() + rest);
       home.millis += rest - 1;
       assertThat(head()).as("failure %d", i).isNull();
       home.millis += 1;
@@ -133,7 +143,7 @@ class RetryTest {
     failsAt(BETA, number);
     home.millis += RULES.pauseMillis();
     assertThat(head().shun()).containsExactly(BETA.node());
-    assertThat(why(number).refused()).containsEntry(BETA.node(), "it has failed there");
+    assertThat(why(number).refused()).containsEntry(BETA.node(), NodeReasons.TASK_FAILED_THERE);
     failsAt(GAMMA, number);
     home.millis += 2 * RULES.pauseMillis();
     assertThat(head().shun()).containsExactlyInAnyOrder(BETA.node(), GAMMA.node());
@@ -181,7 +191,7 @@ class RetryTest {
     home.run(new BooksCommand.Tick());
     home.report(BETA, guest(number, 1, ended(3)));
     assertThat(home.machine.books().job(number).isEnded()).isFalse();
-    assertThat(why(number).because()).isEqualTo("failed with 3 on beta");
+    assertThat(home.element(number, 0).cause()).isEqualTo(Cause.FAILED);
     home.millis += RULES.pauseMillis();
     assertThat(head().shun()).containsExactly(BETA.node());
     failsAt(GAMMA, number);
@@ -207,7 +217,7 @@ class RetryTest {
     Image image = HomeSamples.image(1, HOME);
     home.run(new BooksCommand.ImageKept(HomeMachineFixture.id(number), 1, image));
     starvesAt(BETA, number);
-    assertThat(why(number).because()).isEqualTo("out of memory on beta");
+    assertThat(home.element(number, 0).cause()).isEqualTo(Cause.OUT_OF_MEMORY);
     assertThat(home.element(number, 0).image()).isEqualTo(image);
     home.millis += RULES.pauseMillis();
     assertThat(head().shun()).containsExactly(BETA.node());

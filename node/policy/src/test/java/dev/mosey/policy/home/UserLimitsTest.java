@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.UserLimits.Limit;
 import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.List;
@@ -62,12 +63,12 @@ class UserLimitsTest {
     home.place(first, BETA, 0);
     assertThat(next(home)).containsExactly("bob 1");
     assertThat(((BooksReply.Placed) home.place(second, BETA, 0)).taken()).isEmpty();
-    assertThat(why(home, second).reason()).isEqualTo(WhyWaiting.Reason.USER_LIMIT);
-    assertThat(why(home, second).because())
+    assertThat(why(home, second).cause()).isEqualTo(Cause.USER_LIMIT);
+    assertThat(why(home, second).reason().text())
         .isEqualTo("ann has 4 cores, as many as one user may have");
     home.report(BETA, guest(first, 1, ended(0)));
     assertThat(next(home)).contains("ann 1");
-    assertThat(why(home, second).reason()).isEqualTo(WhyWaiting.Reason.QUEUED);
+    assertThat(why(home, second).cause()).isEqualTo(Cause.QUEUED);
   }
 
   @Test
@@ -79,7 +80,7 @@ class UserLimitsTest {
     home.run(new BooksCommand.Place(List.of(all)));
     assertThat(home.machine.books().job(job).placedCount()).isEqualTo(3);
     assertThat(home.machine.view().why(home.machine.books().job(job), 8, Map.of(), home.now()))
-        .extracting(WhyWaiting::because)
+        .extracting(why -> why.reason().text())
         .isEqualTo("ann has 3 running tasks, as many as one user may have");
   }
 
@@ -90,7 +91,7 @@ class UserLimitsTest {
     long large = submit(home, "ann", 1, 2 * GB);
     submit(home, "ann", 1, 0);
     assertThat(next(home)).as("who asks for none has no part in it").containsExactly("ann 1");
-    assertThat(why(home, large).because())
+    assertThat(why(home, large).reason().text())
         .isEqualTo("ann has 3 of the 4 GB of memory that one user may have");
   }
 
@@ -102,7 +103,7 @@ class UserLimitsTest {
     assertThat(next(home)).isEmpty();
     assertThat(refused(home, HomeSamples.job()).message()).startsWith("ann has 5 waiting tasks");
     home.machine.links().usersElsewhere(Map.of("ann", new UserLoad(5, 0, 5, 0)));
-    assertThat(why(home, 1).because()).isEqualTo("ann has 5 cores, and may have 4");
+    assertThat(why(home, 1).reason().text()).isEqualTo("ann has 5 cores, and may have 4");
     home.machine.links().usersElsewhere(Map.of("ann", new UserLoad(2, 0, 2, 0)));
     assertThat(next(home)).containsExactly("ann 1");
   }
@@ -129,7 +130,7 @@ class UserLimitsTest {
     HomeMachineFixture home = home(new Limit(1, 0, 0, 0), Map.of("bob", Limit.NONE), 0);
     home.place(submit(home, "ann", 1, 0), BETA, 0);
     home.place(submit(home, "bob", 1, 0), BETA, 0);
-    assertThat(why(home, submit(home, "ann", 1, 0)).because())
+    assertThat(why(home, submit(home, "ann", 1, 0)).reason().text())
         .isEqualTo("ann has 1 running task, as many as one user may have");
     submit(home, "bob", 1, 0);
     assertThat(next(home)).containsExactly("bob 1");

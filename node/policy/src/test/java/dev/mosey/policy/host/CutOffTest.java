@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
@@ -80,7 +81,7 @@ class CutOffTest {
   void norIsItWhenTheKeepersWordComesFirstAfterTheStandstill() {
     ticksFor(LEASE / 2);
     millis += 2 * LEASE;
-    handle(new GuestsInput.BodyLost(ID, 1, "its lease lapsed", OutputEnds.NONE));
+    handle(new GuestsInput.BodyLost(ID, 1, InterruptionReasons.LEASE_NOT_RENEWED, OutputEnds.NONE));
     assertThat(left().cutOff()).isFalse();
   }
 
@@ -94,7 +95,9 @@ class CutOffTest {
   @Test
   void whoLeavesForAnotherReasonWasNotCutOff() {
     ticksFor(LEASE / 2);
-    handle(new GuestsInput.BodyLost(ID, 1, "its keeper is gone", OutputEnds.NONE));
+    handle(
+        new GuestsInput.BodyLost(
+            ID, 1, InterruptionReasons.processLost("the keeper died"), OutputEnds.NONE));
     assertThat(left().cutOff()).isFalse();
   }
 }

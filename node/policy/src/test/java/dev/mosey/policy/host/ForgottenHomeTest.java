@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
@@ -79,7 +80,9 @@ class ForgottenHomeTest {
     starts(NEW, 1);
     assertThat(effects).hasAtLeastOneElementOfType(GuestsEffect.KillBody.class);
     assertThat(effects).doesNotHaveAnyElementsOfTypes(GuestsEffect.StartBody.class);
-    guests.handle(new GuestsInput.BodyLost(id, 1, "killed", OutputEnds.NONE), now());
+    guests.handle(
+        new GuestsInput.BodyLost(id, 1, InterruptionReasons.processLost("killed"), OutputEnds.NONE),
+        now());
     assertThat(starts(NEW, 1)).isTrue();
     assertThat(effects).hasAtLeastOneElementOfType(GuestsEffect.StartBody.class);
   }

@@ -9,6 +9,7 @@ import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
@@ -111,7 +112,7 @@ class HostFreezingTest {
     runs(MoveMode.NEVER);
     order(new Order.Freeze(ID, 1, true));
     paused(null);
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(guests.carried().guests())
         .singleElement()

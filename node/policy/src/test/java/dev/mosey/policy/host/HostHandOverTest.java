@@ -7,6 +7,7 @@ import dev.mosey.policy.end.Verdict;
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
@@ -84,7 +85,7 @@ class HostHandOverTest {
   @Test
   void whatRunsGoesOnUnderTheNextDaemonAndTheHomeIsToldOfWhichSession() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(has(GuestsEffect.KillBody.class)).isFalse();
     HostMachine next = successor(guests);
@@ -100,9 +101,9 @@ class HostHandOverTest {
   @Test
   void whoIsHandedOnTwiceIsStillOfTheFirstSession() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     HostMachine second = successor(guests);
-    second.handle(new GuestsInput.HandOver("restart"), NOW);
+    second.handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART), NOW);
     Report report = report(successor(second).handle(new GuestsInput.Tick(), NOW));
     assertThat(report.host().session()).isEqualTo(BETA.session() + 2);
     assertThat(report.continues()).isEqualTo(BETA.session());
@@ -112,7 +113,7 @@ class HostHandOverTest {
   void movesThatWereNotAskedForAreGivenUpAndNoneBegins() {
     runs(HomeSamples.job().spec());
     handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     assertThat(effects)
@@ -128,7 +129,7 @@ class HostHandOverTest {
     handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
     handle(new GuestsInput.BodyPaused(ID, 1, null, OutputEnds.NONE, 7));
     handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     handle(new GuestsInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
     assertThat(guests.isReadyToHandOver()).as("the next daemon knows nothing of it").isFalse();
     Orders.Order moved = new Orders.Order.Moved(ID, 1, 1);
@@ -139,7 +140,7 @@ class HostHandOverTest {
   @Test
   void aProgramThatLivesWithItsDaemonIsPackedFirst() {
     runs(HomeSamples.job().kind(Kind.JAVA).spec());
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isFalse();
     assertThat(has(GuestsEffect.PauseBody.class)).isTrue();
     handle(
@@ -154,7 +155,7 @@ class HostHandOverTest {
     runs(HomeSamples.job().spec());
     Orders.Order stop = new Orders.Order.Stop(ID, 1, 1_000, "cancelled");
     handle(new GuestsInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(stop), Map.of())));
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(guests.carried().guests())
         .singleElement()
@@ -165,7 +166,7 @@ class HostHandOverTest {
   void whatEndsUnderTheNextDaemonNamesTheFilesThatItLeavesAndNoCheckpoint() {
     runs(HomeSamples.job().spec());
     handle(new GuestsInput.BodyCheckpointed(ID, 1, HomeSamples.image(1, BETA.node())));
-    handle(new GuestsInput.HandOver("restart"));
+    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     HostMachine next = successor(guests);
     Image files = HomeSamples.image(2, BETA.node());
     next.handle(
@@ -178,21 +179,21 @@ class HostHandOverTest {
 
   private GuestState endsWhileItsHostIsShutDown(MoveMode move, Exit exit) {
     runs(HomeSamples.job().move(move).spec());
-    handle(new GuestsInput.LeaveAll("shut down"));
+    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
     handle(new GuestsInput.BodyEnded(ID, 1, exit, OutputEnds.NONE, 9, true));
     return guests.reported(HOME).getFirst().state();
   }
 
   @Test
   void whoEndsTidilyBecauseItsHostIsShutDownHasNotDoneItsWork() {
-    Exit exit = Verdict.said(Exit.code(0), false, "shut down");
+    Exit exit = Verdict.said(Exit.code(0), false, InterruptionReasons.HOST_SHUTDOWN);
     assertThat(endsWhileItsHostIsShutDown(MoveMode.NEVER, exit))
         .isInstanceOf(GuestState.Left.class);
   }
 
   @Test
   void whoHadEndedJustBeforeItsHostWasShutDownHasDoneItsWork() {
-    Exit exit = Verdict.said(Exit.code(0), true, "shut down");
+    Exit exit = Verdict.said(Exit.code(0), true, InterruptionReasons.HOST_SHUTDOWN);
     assertThat(endsWhileItsHostIsShutDown(MoveMode.NEVER, exit))
         .isEqualTo(new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 5, 9));
   }

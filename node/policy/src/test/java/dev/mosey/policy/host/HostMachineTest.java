@@ -7,10 +7,12 @@ import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
 import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -457,22 +459,38 @@ class HostMachineTest {
   @Test
   void whenTheDaemonEndsWhatCanIsPackedAndTheRestIsEnded() {
     runs(1);
-    handle(new GuestsInput.LeaveAll("shut down"));
+    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
     assertThat(has(GuestsEffect.PauseBody.class)).isTrue();
     Image image = HomeSamples.image(1, BETA.node());
     handle(new GuestsInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
     ends(1, Exit.signal(9));
-    assertThat(reported(1)).isEqualTo(new GuestState.Left(image, OutputEnds.NONE, "shut down"));
+    assertThat(reported(1))
+        .isEqualTo(
+            new GuestState.Left(
+                image,
+                OutputEnds.NONE,
+                InterruptionReasons.HOST_SHUTDOWN.text(),
+                false,
+                null,
+                Cause.HOST_SHUTDOWN));
   }
 
   @Test
   void whatCanNotBePackedIsStoppedAndNotCountedAsFailed() {
     spec = HomeSamples.job().move(MoveMode.NEVER).spec();
     runs(1);
-    handle(new GuestsInput.LeaveAll("shut down"));
+    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
     assertThat(effect(GuestsEffect.StopBody.class).graceMillis()).isEqualTo(1_000);
     ends(1, Exit.signal(15));
-    assertThat(reported(1)).isEqualTo(new GuestState.Left(null, OutputEnds.NONE, "shut down"));
+    assertThat(reported(1))
+        .isEqualTo(
+            new GuestState.Left(
+                null,
+                OutputEnds.NONE,
+                InterruptionReasons.HOST_SHUTDOWN.text(),
+                false,
+                null,
+                Cause.HOST_SHUTDOWN));
   }
 
   @Test

@@ -68,7 +68,7 @@ class NamedResourcesTest {
     has(0, "ssd");
     assertThat(declined()).isEqualTo("beta lacks gpu");
     assertThat(started(1).phase()).isEqualTo(Guest.Phase.REFUSED);
-    assertThat(started(1).why()).isEqualTo("beta lacks gpu");
+    assertThat(started(1).why().text()).isEqualTo("beta lacks gpu");
     has(1, "ssd");
     assertThat(started(2).phase()).isEqualTo(Guest.Phase.STARTING);
   }

@@ -7,9 +7,13 @@ import static dev.mosey.policy.place.PlaceSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.reason.NodeReasons;
+import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.util.Arrays;
 import java.util.List;
@@ -19,18 +23,20 @@ import org.junit.jupiter.api.Test;
 class ObstaclesTest {
   private static final NodeName DELTA = NodeName.of("delta");
 
+  private static final Reason NO_GZIP = new Reason(Cause.COMMAND_NOT_FOUND, "no gzip");
+
   private static JobSpec wants(double cores, double memory) {
     return spec(Resources.of(cores, memory), List.of(), List.of());
   }
 
   private static List<String> explained(JobSpec spec, Room... rooms) {
-    return Obstacles.explain(null, spec, Map.of(BETA, "there is no program 'gzip'"), List.of(rooms))
-        .stream()
+    return Obstacles.explain(null, spec, Map.of(BETA, NO_GZIP), List.of(rooms)).stream()
         .map(
             each ->
                 each.node()
-                    + (each.could() ? " could: " : each.lasting() ? " never: " : ": ")
-                    + each.why())
+                    + (each.could()
+                        ? " could"
+                        : (each.lasting() ? " never: " : ": ") + each.cause()))
         .toList();
   }
 
@@ -50,20 +56,24 @@ class ObstaclesTest {
                 shy,
                 room("zeta", 0, 8)))
         .containsExactly(
-            "alpha never: the job must not run here",
-            "beta never: there is no program 'gzip'",
-            "gamma: all 8 slots are taken",
-            "delta: memory: 100 MiB wanted, 50 MiB free",
-            "epsilon: has room, and has not offered it to this home yet",
-            "zeta could: has room");
+            "alpha never: NODE_EXCLUDED",
+            "beta never: COMMAND_NOT_FOUND",
+            "gamma: NODE_BUSY",
+            "delta: NODE_BUSY",
+            "epsilon: NODE_BUSY",
+            "zeta could");
+    assertThat(Obstacles.explain(null, spec, Map.of(), List.of(full, small, shy)))
+        .extracting(WhyView.Candidate::why)
+        .containsExactly(
+            NodeReasons.noFreeSlot(8).text(),
+            NodeReasons.notFree(Resources.MEMORY_MB, 100, 50).text(),
+            NodeReasons.NOT_OFFERED.text());
   }
 
   @Test
   void memoryThatOthersUseIsNotFree() {
-    assertThat(explained(wants(1, 9_000), room("alpha", 0, 8)))
-        .containsExactly("alpha: memory: 9000 MiB wanted, 8000 MiB free");
-    assertThat(explained(wants(1, 8_000), room("alpha", 0, 8)))
-        .containsExactly("alpha could: has room");
+    assertThat(explained(wants(1, 9_000), room("alpha", 0, 8))).containsExactly("alpha: NODE_BUSY");
+    assertThat(explained(wants(1, 8_000), room("alpha", 0, 8))).containsExactly("alpha could");
   }
 
   private static Room without(boolean open) {
@@ -75,12 +85,11 @@ class ObstaclesTest {
 
   @Test
   void aNodeThatIsClosedForNowHostsAgainLater() {
-    assertThat(explained(wants(1, 100), without(false)))
-        .containsExactly("gamma: takes no guests now");
+    assertThat(explained(wants(1, 100), without(false))).containsExactly("gamma: NODE_CLOSED");
     assertThat(explained(wants(1, 100), without(true)))
-        .containsExactly("gamma never: hosts nothing");
+        .containsExactly("gamma never: NODE_UNSUITABLE");
     assertThat(hopeless(wants(1, 100), without(false))).isNull();
-    assertThat(hopeless(wants(1, 100), without(true))).isEqualTo("hosts nothing");
+    assertThat(hopeless(wants(1, 100), without(true))).isEqualTo(NodeReasons.NOT_A_HOST.text());
   }
 
   private static String hopeless(JobSpec spec, Room... rooms) {
@@ -100,13 +109,20 @@ class ObstaclesTest {
     Room alpha = room("alpha", 0, 8);
     Room beta = room("beta", 0, 4);
     assertThat(hopeless(spec(Resources.NONE, List.of(DELTA), List.of()), alpha, beta))
-        .isEqualTo("the job runs only on delta");
+        .isEqualTo(NodeReasons.restrictedTo(List.of(DELTA)).text());
     assertThat(hopeless(spec(Resources.NONE, List.of(ALPHA), List.of()), alpha, beta)).isNull();
-    assertThat(hopeless(wants(4_000, 0), alpha, beta)).isEqualTo("cores: 4000 wanted, 8 in all");
+    assertThat(hopeless(wants(4_000, 0), alpha, beta))
+        .isEqualTo(tooSmall(Resources.CORES, 4000, 8));
     assertThat(hopeless(wants(1, 900_000), alpha, beta))
         .isEqualTo(
-            "alpha: memory: 900000 MiB wanted, 10000 MiB in all;"
-                + " beta: memory: 900000 MiB wanted, 16000 MiB in all");
+            "alpha: "
+                + tooSmall(Resources.MEMORY_MB, 900_000, 10_000)
+                + "; beta: "
+                + tooSmall(Resources.MEMORY_MB, 900_000, 16_000));
+  }
+
+  private static String tooSmall(String resource, double needed, double total) {
+    return NodeReasons.tooSmall(resource, needed, total).text();
   }
 
   private static JobSpec asks(Resources resources) {
@@ -121,16 +137,17 @@ class ObstaclesTest {
   void namesWhatNoNodeHasHoweverBusyTheyAre() {
     Room busy = room("alpha", 1, 1, 0, Resources.NONE);
     JobSpec gpus = asks(Resources.of(Map.of("gpu", 2.0)));
-    assertThat(hopeless(gpus, busy)).isEqualTo("gpu: 2 wanted, 0 in all");
+    assertThat(hopeless(gpus, busy)).isEqualTo(tooSmall("gpu", 2, 0));
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 1.0)))))
-        .isEqualTo("gpu: 2 wanted, 1 in all");
+        .isEqualTo(tooSmall("gpu", 2, 1));
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 2.0)))))
         .as("others have them now")
         .isNull();
     JobSpec ssd = asks(Resources.NONE.withLabels(List.of("ssd"), 1));
-    assertThat(hopeless(ssd, busy, room("beta", 0, 8))).isEqualTo("not labelled ssd");
+    assertThat(hopeless(ssd, busy, room("beta", 0, 8)))
+        .isEqualTo(NodeReasons.missingLabel("ssd").text());
     Resources labels = Resources.NONE.withLabels(List.of("ssd"), Resources.PLENTY);
     assertThat(explained(ssd, having(room("alpha", 0, 8), labels), room("gamma", 0, 8)))
-        .containsExactly("alpha could: has room", "gamma never: not labelled ssd");
+        .containsExactly("alpha could", "gamma never: NODE_UNSUITABLE");
   }
 }

@@ -18,8 +18,10 @@ import dev.mosey.node.store.AtomicFile;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.node.store.StoreSettings;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.text.FileTrouble;
@@ -72,7 +74,7 @@ final class Daemon {
   private final KeyDirectory keys;
   private final BlockingQueue<Happened> happened = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> givenUp = new CompletableFuture<>();
-  private final Set<String> late = new HashSet<>();
+  private final Set<Reason> late = new HashSet<>();
   private RunNote note;
   private boolean toBeFollowed;
   private String successorsHost;
@@ -88,7 +90,7 @@ final class Daemon {
     record Restart(String host) implements Happened {}
 
     /** The cluster does not let it in. */
-    record NotLetIn(String why) implements Happened {}
+    record NotLetIn(Reason why) implements Happened {}
 
     /** The membership is another one. */
     record Changed(MembershipView view) implements Happened {}
@@ -266,7 +268,7 @@ final class Daemon {
   /**
    * Once cut off for too long it meets the deputy in the cluster: that one is asked for the books.
    */
-  private Happened notLetIn(NodeStore store, String why) {
+  private Happened notLetIn(NodeStore store, Reason why) {
     return deputyBy.isEmpty() && !store.books().holdsRight()
         ? new Happened.Restart(null)
         : new Happened.NotLetIn(why);
@@ -317,8 +319,8 @@ final class Daemon {
           cluster.leave(Duration.ZERO);
           throw new Refusal(
               Refusal.REFUSED,
-              settings.name() + " is not let in: " + refused.why(),
-              hint(refused.why()));
+              settings.name() + " cannot join its cluster: " + refused.why().text(),
+              JoinReasons.hint(refused.why().cause()));
         }
         case Happened.Broken broken -> throw broken(broken.why());
         case Happened.Restart restart -> {
@@ -340,16 +342,6 @@ final class Daemon {
         }
       }
     }
-  }
-
-  private static String hint(String refusal) {
-    if (refusal.contains("another key")) {
-      return "moskey invite there prints a line for moskey join here";
-    }
-    return refusal.contains("another node called")
-        ? "give this one a name of its own: --name NAME, with moskey join too; if the other is lost"
-            + " for good, mosctl forget it on a node of the cluster"
-        : null;
   }
 
   /** A second signal while draining: whoever sends it does not want to wait. */
@@ -384,15 +376,25 @@ final class Daemon {
     out.flush();
   }
 
-  /** For who waits for the ready line. Each is said once. */
-  private void sayLate(List<String> reasons) {
-    for (String reason : reasons) {
+  /**
+   * Reports each obstacle once. The tool that started this daemon reads the {@code cause:} line, so
+   * all lines are written at once.
+   */
+  private void sayLate(List<Reason> reasons) {
+    for (Reason reason : reasons) {
       if (late.add(reason)) {
-        String hint = hint(reason);
-        MosdMain.say(
-            err,
-            settings.name() + " still looks for its cluster, but " + reason,
-            hint == null ? null : "if that is its cluster, " + hint);
+        String hint = JoinReasons.hint(reason.cause());
+        err.print(
+            "mosd: "
+                + settings.name()
+                + " has not joined its cluster: "
+                + reason.text()
+                + "\n"
+                + (hint == null ? "" : "hint: if that is its cluster, " + hint + "\n")
+                + "cause: "
+                + reason.cause().word()
+                + "\n");
+        err.flush();
       }
     }
   }

@@ -249,11 +249,11 @@ final class StandbyHomes implements AutoCloseable {
     long until = System.nanoTime() + UP_PATIENCE.toNanos();
     while (System.nanoTime() < until) {
       boolean alive = deputy.process.isAlive();
-      String said = Files.readString(deputy.log).substring(deputy.logBegin);
-      if (said.contains("mosd: " + home + " is up in a cluster")) {
+      if (Files.size(readyFile(deputy.log)) > 0) {
         return;
       }
       if (!alive) {
+        String said = Files.readString(deputy.log).substring(deputy.logBegin);
         String last =
             said.lines()
                 .filter(line -> line.startsWith("mosd: "))
@@ -264,6 +264,11 @@ final class StandbyHomes implements AutoCloseable {
       LockSupport.parkNanos(LOOK_AGAIN_NANOS);
     }
     throw refused(home + " is not up yet", "its log: " + deputy.log);
+  }
+
+  /** A daemon writes only one line to standard output, when it has joined the cluster. */
+  private static Path readyFile(Path log) {
+    return log.resolveSibling(log.getFileName() + ".ready");
   }
 
   private Path directory() {
@@ -287,7 +292,7 @@ final class StandbyHomes implements AutoCloseable {
     int logBegin = Files.exists(log) ? Files.readString(log).length() : 0;
     Process process =
         new ProcessBuilder(command)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+            .redirectOutput(readyFile(log).toFile())
             .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
     Deputy deputy = new Deputy(process, System.nanoTime(), log, logBegin);

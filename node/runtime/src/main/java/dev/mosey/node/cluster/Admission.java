@@ -1,8 +1,10 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.node.config.ClusterSettings;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
 import java.util.Map;
 import java.util.Objects;
@@ -17,11 +19,6 @@ final class Admission {
 
   private Admission() {}
 
-  /** Why a copy of a member is not let in. */
-  static String copyOf(NodeName name, String address) {
-    return "a node called " + name + " with the same job records runs already, at " + address;
-  }
-
   /**
    * Why the sender of a hello is not let in, in one line, or null when it is.
    *
@@ -31,37 +28,25 @@ final class Admission {
    * @param from who presents itself
    * @param hello what it says
    */
-  static String refusal(
+  static Reason refusal(
       HostId self, Hello own, Map<NodeName, String> stores, HostId from, Hello hello) {
     if (hello.protocol() < PROTOCOL_LEAST) {
-      return self.node()
-          + " does not speak version "
-          + hello.protocol()
-          + " of the protocol any more; "
-          + PROTOCOL_LEAST
-          + " is the oldest";
+      return JoinReasons.oldProtocol(self.node(), hello.protocol(), PROTOCOL_LEAST);
     }
     String store = hello.books() == null ? null : hello.books().storeId();
     boolean likeMe = from.node().equals(self.node());
     String known = likeMe ? own.books().storeId() : stores.get(from.node());
     if (known != null && !Objects.equals(known, store)) {
-      return "another node called "
-          + from.node()
-          + ", with other job records, belongs to the cluster";
+      return JoinReasons.nameTaken(from.node());
     }
     if (likeMe) {
-      return copyOf(from.node(), "this address");
+      return JoinReasons.duplicate(from.node(), "this address");
     }
     if (isShared(own) != isShared(hello)) {
-      return "mosd.users.shared is "
-          + (isShared(hello) ? "on here and off at " : "off here and on at ")
-          + self.node()
-          + ", and all members must agree in it";
+      return JoinReasons.sharingDiffers(self.node(), isShared(hello));
     }
     if (!own.settings().equals(hello.settings())) {
-      return "its settings under mosd.cluster differ from those of "
-          + self.node()
-          + ", and all members must agree in them";
+      return JoinReasons.settingsDiffer(self.node());
     }
     return null;
   }

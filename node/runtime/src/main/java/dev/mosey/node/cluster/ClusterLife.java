@@ -5,8 +5,11 @@ import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.stream.StreamPlace;
 import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -74,7 +77,7 @@ public final class ClusterLife {
       MemberFile file,
       Set<String> capabilities,
       Consumer<MembershipView> changed,
-      Consumer<String> refused) {}
+      Consumer<Reason> refused) {}
 
   /**
    * What this node says of itself.
@@ -245,7 +248,7 @@ public final class ClusterLife {
 
   private void hopeless() {
     if (!leaving) {
-      parts.refused().accept("its part in the cluster does not end, so that it can't join again");
+      parts.refused().accept(JoinReasons.STUCK);
     }
   }
 
@@ -256,7 +259,7 @@ public final class ClusterLife {
       try {
         begin(presence);
       } catch (BindException impossible) { // the door stays open
-        parts.refused().accept(impossible.getMessage());
+        parts.refused().accept(new Reason(Cause.OTHER, String.valueOf(impossible.getMessage())));
       }
     }
   }

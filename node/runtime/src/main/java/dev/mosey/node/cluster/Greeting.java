@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Hello;
 import java.util.HashSet;
 import java.util.Set;
@@ -36,7 +37,7 @@ final class Greeting {
       Set<NodeName> known,
       long knock,
       NodeName supports,
-      String refusal,
+      Reason refusal,
       boolean answer) {
     Set<NodeName> named = known;
     if (known.size() > MEMBERS_NAMED) {
@@ -53,10 +54,11 @@ final class Greeting {
         streamAddress,
         knock,
         supports,
-        refusal,
+        Reason.textOf(refusal),
         answer,
         known.size(),
-        to == null ? null : known.contains(to));
+        to == null ? null : known.contains(to),
+        Reason.causeOf(refusal));
   }
 
   /**

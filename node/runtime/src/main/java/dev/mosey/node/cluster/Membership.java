@@ -1,8 +1,10 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.node.config.BootClock;
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
 import java.time.Duration;
@@ -79,7 +81,7 @@ public final class Membership {
   private boolean publishDue;
   private long knocks;
   private long knocksBefore;
-  private String noneButStrangers;
+  private Reason noneButStrangers;
   private MembershipView published;
 
   /** What a membership understands. */
@@ -321,7 +323,7 @@ public final class Membership {
     if (from.equals(wiring.self()) && knocked.address().equals(ownAddress)) {
       return;
     }
-    String refusal =
+    Reason refusal =
         Admission.refusal(
             wiring.self(), hello(null, 0, null, null, true), roster.stores(), from, hello);
     String home = roster.addresses().get(from.node());
@@ -336,7 +338,7 @@ public final class Membership {
               .sendTo(home, from.node(), hello(from.node(), nextKnock(), null, null, false));
           return;
         }
-        case RIVAL -> refusal = Admission.copyOf(from.node(), home);
+        case RIVAL -> refusal = JoinReasons.duplicate(from.node(), home);
         case SUCCESSOR -> LOG.info("event=moved node={} from={}", from.node(), home);
       }
     }
@@ -347,7 +349,11 @@ public final class Membership {
       greet(from.node(), knocked.address());
     }
     if (hello.refusal() != null && !member) {
-      wiring.refused().accept(from.node() + " refuses it: " + hello.refusal());
+      wiring
+          .refused()
+          .accept(
+              JoinReasons.rejectedBy(
+                  from.node(), Reason.of(hello.refusalCause(), hello.refusal())));
     }
     if (refusal == null && hello.refusal() == null) {
       take(new Roster.Said(from, knocked.address(), hello));
@@ -470,7 +476,7 @@ public final class Membership {
       roster.rememberMembers();
       wiring.file().write(roster.remembered().values());
     }
-    List<String> notes = new ArrayList<>(ways.notes());
+    List<Reason> notes = new ArrayList<>(ways.notes());
     if (!member && noneButStrangers != null) {
       notes.add(noneButStrangers);
     }
@@ -483,7 +489,7 @@ public final class Membership {
     return Behaviors.same();
   }
 
-  private Hello hello(NodeName to, long knock, NodeName supports, String refusal, boolean answer) {
+  private Hello hello(NodeName to, long knock, NodeName supports, Reason refusal, boolean answer) {
     Set<NodeName> known = member ? roster.memberNames() : roster.remembered().keySet();
     return greeting.hello(to, member, known, knock, supports, refusal, answer);
   }

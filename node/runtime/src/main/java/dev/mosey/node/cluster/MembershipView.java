@@ -1,6 +1,7 @@
 package dev.mosey.node.cluster;
 
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Hello;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.TreeSet;
  *     one for a cluster with another key where this node looks for its own and finds nobody else
  */
 public record MembershipView(
-    NodeName self, boolean member, Map<NodeName, Node> nodes, List<String> blocked) {
+    NodeName self, boolean member, Map<NodeName, Node> nodes, List<Reason> blocked) {
   public MembershipView {
     nodes = java.util.Collections.unmodifiableMap(new TreeMap<>(nodes));
     blocked = List.copyOf(blocked);

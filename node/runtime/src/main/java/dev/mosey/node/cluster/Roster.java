@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MemberFile.Remembered;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Hello;
 import java.util.ArrayList;
@@ -184,7 +185,7 @@ final class Roster {
     remembered.put(name, new Remembered(name, address, hello.books().storeId()));
   }
 
-  MembershipView view(boolean member, long nowMillis, List<String> blocked) {
+  MembershipView view(boolean member, long nowMillis, List<Reason> blocked) {
     Map<NodeName, MembershipView.Node> nodes = new TreeMap<>();
     Map<NodeName, Member> present = byName();
     Set<NodeName> names = new HashSet<>(remembered.keySet());

@@ -1,5 +1,7 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.job.Reason;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,10 +33,10 @@ final class Strangers {
   /**
    * None but strangers were found.
    *
-   * @param why one line
+   * @param why names one of them
    * @param givesUp whether the search is over
    */
-  record Alone(String why, boolean givesUp) {}
+  record Alone(Reason why, boolean givesUp) {}
 
   /** Another search begins. */
   void forget() {
@@ -57,8 +59,6 @@ final class Strangers {
     return met.stream()
         .filter(address -> search.remembers() || search.seeds().contains(address))
         .findFirst()
-        .map(
-            address ->
-                new Alone(address + " belongs to a cluster with another key", !search.remembers()));
+        .map(address -> new Alone(JoinReasons.wrongKey(address), !search.remembers()));
   }
 }

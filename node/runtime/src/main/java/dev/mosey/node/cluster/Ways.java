@@ -1,6 +1,8 @@
 package dev.mosey.node.cluster;
 
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Envelope;
 import dev.mosey.protocol.wire.Hello;
 import java.util.ArrayList;
@@ -115,24 +117,19 @@ final class Ways {
   }
 
   /** One line for each way that is blocked, and what opens it. */
-  List<String> notes() {
-    List<String> notes = new ArrayList<>();
+  List<Reason> notes() {
+    List<Reason> notes = new ArrayList<>();
     for (Blocked each : blocked.values()) {
       Visited last = each.last();
       if (each.times() >= FAILURES_LEAST) {
         notes.add(
             last.visit().there() != null
-                ? note(
+                ? JoinReasons.portBlocked(
                     wiring.self().node().value(), last.who(), last.address(), last.visit().there())
-                : note(last.who(), wiring.self().node().value(), ownAddress, last.visit().back()));
+                : JoinReasons.portBlocked(
+                    last.who(), wiring.self().node().value(), ownAddress, last.visit().back()));
       }
     }
     return notes;
-  }
-
-  private static String note(String from, String to, String address, String why) {
-    String port = address.substring(address.lastIndexOf(':') + 1);
-    return "%s can't reach %s at %s, though it lives: %s; on %s let that port in, as by %s"
-        .formatted(from, to, address, why, to, "sudo ufw allow " + port + "/tcp");
   }
 }

@@ -4,6 +4,7 @@ import dev.mosey.node.config.ClusterSettings;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
+import dev.mosey.protocol.job.Reason;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -40,5 +41,5 @@ record Wiring(
     ClusterKey key,
     MemberFile file,
     Consumer<MembershipView> changed,
-    Consumer<String> refused,
+    Consumer<Reason> refused,
     Consumer<String> rival) {}

@@ -7,6 +7,7 @@ import dev.mosey.protocol.attach.AttachFrame;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.InputStream;
@@ -168,7 +169,10 @@ final class AttachedApi {
           }
         }
         if (ended) {
-          Exit exit = job.exit() == null ? new Exit(null, null, job.reason()) : job.exit();
+          Exit exit =
+              job.exit() == null
+                  ? Exit.withoutStatus(Reason.of(job.cause(), job.reason()))
+                  : job.exit();
           new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exit)).writeTo(counting);
         } else {
           // Only who writes to a client notices that it has gone.

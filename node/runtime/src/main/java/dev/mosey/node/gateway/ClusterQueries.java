@@ -5,6 +5,7 @@ import dev.mosey.node.home.HomeQuery;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.json.Json;
 import java.nio.charset.StandardCharsets;
@@ -175,7 +176,7 @@ final class ClusterQueries {
 
   /** One line for each way between this node and another that a firewall blocks. */
   List<String> blocked() {
-    return cluster.get().blocked();
+    return cluster.get().blocked().stream().map(Reason::text).toList();
   }
 
   /** A node that is in no cluster, as after its others were lost, still answers for itself. */

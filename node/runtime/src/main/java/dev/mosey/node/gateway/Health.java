@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.Home;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.json.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -105,7 +106,7 @@ final class Health {
   private void membership(List<Finding> found) {
     String status = sources.membership().get();
     if (status == null) {
-      List<String> blocked = sources.cluster().get().blocked();
+      List<String> blocked = sources.cluster().get().blocked().stream().map(Reason::text).toList();
       found.add(
           new Finding(
               "no_cluster",

@@ -11,7 +11,6 @@ import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.TaskRuns;
 import dev.mosey.policy.home.WhyWaiting;
-import dev.mosey.policy.home.WhyWaiting.Reason;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -22,7 +21,9 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -280,11 +281,11 @@ final class HomeReader implements JobReader {
       Optional<WhyWaiting> waiting,
       Optional<JobSpec> spec,
       Optional<NodeName> node) {
-    boolean queued = waiting.map(WhyWaiting::reason).filter(Reason.QUEUED::equals).isPresent();
+    boolean queued = waiting.filter(why -> why.cause() == Cause.QUEUED).isPresent();
     if (spec.isEmpty() || (!queued && node.isEmpty())) {
       return CompletableFuture.completedFuture(List.of());
     }
-    Map<NodeName, String> refused = waiting.map(WhyWaiting::refused).orElse(Map.of());
+    Map<NodeName, Reason> refused = waiting.map(WhyWaiting::refused).orElse(Map.of());
     boolean runs = view.host() != null && waiting.isEmpty() && spec.get().movesAsItIs();
     return asking.scheduler(
         known -> {

@@ -132,7 +132,10 @@ final class NodesApi {
         .loads(LoadSnapshot::of)
         .thenCombine(
             asking
-                .scheduler(view -> new Here(view.stay(), view.ownStay(), view.movesPay(), Map.of()))
+                .scheduler(
+                    view ->
+                        new Here(
+                            view.stay(), view.ownStay(), view.movesPay(), view.caution(), Map.of()))
                 .thenCombine(asking.home(HomeView::leftOut), Here::without),
             (loads, here) ->
                 everywhere.nodes().stream().map(node -> view(node, loads, here)).toList());
@@ -162,9 +165,13 @@ final class NodesApi {
 
   /** What the scheduler and the home of this node say. */
   private record Here(
-      boolean stay, boolean ownStay, String movesPay, Map<NodeName, String> leftOut) {
+      boolean stay,
+      boolean ownStay,
+      String movesPay,
+      double caution,
+      Map<NodeName, String> leftOut) {
     Here without(Map<NodeName, String> hosts) {
-      return new Here(stay, ownStay, movesPay, hosts);
+      return new Here(stay, ownStay, movesPay, caution, hosts);
     }
   }
 
@@ -205,7 +212,8 @@ final class NodesApi {
         scheduler.leftOut().get(node.name()),
         self ? parts.features().labels() : node.has().labels(),
         self ? parts.features().resources() : node.has().withoutLabels().amounts(),
-        here && report != null ? Mode.why(report.mode()) : null);
+        here && report != null ? Mode.why(report.mode()) : null,
+        self ? scheduler.caution() : null);
   }
 
   private CompletableFuture<ApiResponse> best(ApiRequest request) {

@@ -4,6 +4,7 @@ import static java.time.temporal.ChronoUnit.SECONDS;
 
 import dev.mosey.node.home.HomeView;
 import dev.mosey.policy.home.WhyWaiting;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.Page;
@@ -12,6 +13,7 @@ import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.api.WhyView.OfHome;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.load.LoadReport;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -30,6 +32,14 @@ final class Why {
 
   /** Of so many nodes one by one an answer between nodes has room. */
   private static final int NODES_MOST = 200;
+
+  private static final Map<Cause, String> RELEASED_WORDS =
+      Map.of(
+          Cause.HOSTS_DIED, "held",
+          Cause.FROM_BACKUP, "held",
+          Cause.RETRY_DELAY, "resting",
+          Cause.BEGIN_TIME, "begin",
+          Cause.ARRAY_LIMIT, "at_once");
 
   private Why() {}
 
@@ -52,7 +62,7 @@ final class Why {
         job.id(),
         job.state(),
         summary,
-        waiting.map(why -> why.reason().name().toLowerCase(Locale.ROOT)).orElse(job.state()),
+        waiting.map(why -> releasedWord(why.cause())).orElse(job.state()),
         only(named, nodes),
         job.moves(),
         loss.filter(l -> !l.atHome() && l.restarts()).map(HomeView.Loss::seconds).orElse(null),
@@ -144,50 +154,38 @@ final class Why {
     return String.format(Locale.ROOT, Math.abs(seconds) < 9.95 ? "%.1f s" : "%.0f s", seconds);
   }
 
-  private static String waits(
-      JobView job, WhyWaiting why, List<Candidate> nodes, Map<String, Double> figures) {
-    return switch (why.reason()) {
-      case HELD ->
-          why.because() == null
-              ? job.id() + " is held: mosq release lets it start"
-              : job.id() + " is held: " + why.because() + "; mosq release lets it start again";
-      case FROZEN -> job.id() + " is " + why.because();
-      case RESTING ->
-          job.id()
-              + " "
-              + why.because()
-              + "; it is tried again at "
-              + Instant.ofEpochMilli(why.until());
-      case BEGIN -> job.id() + " begins at " + Instant.ofEpochMilli(why.until());
-      case DEPENDENCY -> job.id() + " waits for " + why.dependency() + " to end";
-      case AT_ONCE -> {
-        figures.put("running", (double) why.running());
-        figures.put("bound", (double) why.bound());
-        yield why.running() + " of its tasks run, and no more than " + why.bound() + " may at once";
-      }
-      case USER_LIMIT -> job.id() + " waits: " + why.because();
-      case QUEUED -> {
-        figures.put("ahead", (double) why.ahead());
-        String place =
-            switch (why.ahead()) {
-              case 0 -> job.id() + " is next";
-              case 1 -> "1 job is before " + job.id();
-              default -> why.ahead() + " jobs are before " + job.id();
-            };
-        yield place
-            + (nodes.stream().anyMatch(Candidate::could)
-                ? ", and a node has room for it"
-                : !nodes.isEmpty() && nodes.stream().allMatch(Candidate::lasting)
-                    ? ", but no node can run it" + triedAgain(why)
-                    : ", and no node that could run it has room" + kept(nodes));
-      }
-    };
+  /** The words of the {@code reason} field are older than {@link Cause}, and scripts use them. */
+  private static String releasedWord(Cause cause) {
+    return RELEASED_WORDS.getOrDefault(cause, cause.word());
   }
 
-  private static String triedAgain(WhyWaiting why) {
-    return why.until() == 0
-        ? ""
-        : "; it is tried again at " + Instant.ofEpochMilli(why.until()).truncatedTo(SECONDS);
+  private static String waits(
+      JobView job, WhyWaiting why, List<Candidate> nodes, Map<String, Double> figures) {
+    if (why.cause() == Cause.ARRAY_LIMIT) {
+      figures.put("running", (double) why.running());
+      figures.put("bound", (double) why.bound());
+    }
+    if (why.cause() == Cause.QUEUED) {
+      figures.put("ahead", (double) why.ahead());
+      return job.id()
+          + ": "
+          + PendingReasons.queued(why.ahead(), Map.of()).text()
+          + "; "
+          + capacity(why, nodes);
+    }
+    boolean isHeld = releasedWord(why.cause()).equals(Cause.HELD.word());
+    return job.id() + ": " + why.reason().text() + (isHeld ? "; release it with mosq release" : "");
+  }
+
+  private static String capacity(WhyWaiting why, List<Candidate> nodes) {
+    if (nodes.stream().anyMatch(Candidate::could)) {
+      return "a node has free capacity";
+    }
+    if (nodes.isEmpty() || !nodes.stream().allMatch(Candidate::lasting)) {
+      return "no suitable node has free capacity" + kept(nodes);
+    }
+    Instant retryAt = Instant.ofEpochMilli(why.retryAtMillis()).truncatedTo(SECONDS);
+    return "no node can run it" + (why.retryAtMillis() == 0 ? "" : "; next attempt at " + retryAt);
   }
 
   /** That a node keeps its room for somebody, if one does. */

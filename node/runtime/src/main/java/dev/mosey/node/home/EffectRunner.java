@@ -3,6 +3,7 @@ package dev.mosey.node.home;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.Effect;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -285,7 +286,8 @@ final class EffectRunner {
         // Better never than with the wrong line. What can be read later is ordered then.
         boolean gone = !parts.blobs().has(spec.entries().sha256());
         if (gone) {
-          filled.add(new Order.Stop(start.id(), start.incarnation(), 0, "its line is lost"));
+          filled.add(
+              Order.Stop.of(start.id(), start.incarnation(), 0, ExitReasons.INPUT_LINE_LOST));
         }
         if (broken.add(start.id().job())) {
           if (!gone) {

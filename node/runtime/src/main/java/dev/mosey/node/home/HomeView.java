@@ -9,6 +9,7 @@ import dev.mosey.policy.home.TaskRuns;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.home.WhyWaiting;
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -17,6 +18,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -197,11 +199,9 @@ public final class HomeView {
     return views.task(job, position, view, now, reasonOf(job, position));
   }
 
-  private String reasonOf(Job job, int position) {
-    if (!job.waiting().contains(position)) {
-      return null;
-    }
-    return Reasons.word(view.why(job, position, shares, now));
+  private Reason reasonOf(Job job, int position) {
+    WhyWaiting why = view.why(job, position, shares, now);
+    return why == null ? null : why.reason();
   }
 
   /** Why a task waits; empty when it does not, or is not in the books. */
@@ -355,16 +355,16 @@ public final class HomeView {
   }
 
   /** Of an array that partly runs it is said only to who asks for the queue. */
-  private String reason(Job job, Map<Long, QueuePlace> queue, HomeQuery query) {
+  private Reason reason(Job job, Map<Long, QueuePlace> queue, HomeQuery query) {
     boolean asked = job.placedCount() == 0 || query.states().contains(State.WAITING);
     return asked ? brief(job, positionOf(job, ProcessId.SINGLE), queue) : null;
   }
 
-  private String brief(Job job, int position, Map<Long, QueuePlace> queue) {
-    String brief = Reasons.brief(job, position, view, now);
+  private Reason brief(Job job, int position, Map<Long, QueuePlace> queue) {
+    Reason brief = view.blockedBy(job, position, now);
     QueuePlace place = queue.get(job.number());
     return brief == null && place != null && job.waiting().contains(position)
-        ? Reasons.place(place.ahead())
+        ? PendingReasons.queued(place.ahead(), Map.of())
         : brief;
   }
 

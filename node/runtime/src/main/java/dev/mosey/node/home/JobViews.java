@@ -7,6 +7,7 @@ import dev.mosey.policy.home.RecordedEnd;
 import dev.mosey.policy.home.Silence;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.MoveView;
@@ -22,6 +23,7 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report;
 import java.time.Instant;
 import java.util.HashSet;
@@ -79,7 +81,7 @@ final class JobViews {
   }
 
   /** A whole job; {@code reason} may be null. */
-  JobView job(Job job, BooksView view, Now now, String reason) {
+  JobView job(Job job, BooksView view, Now now, Reason reason) {
     if (job.spec().array() == null) {
       return task(job, 0, view, now, reason);
     }
@@ -88,9 +90,9 @@ final class JobViews {
     states.forEach((state, count) -> counts.put(state.word(), count.longValue()));
     String id = home + "." + job.number();
     State state = stateOf(states);
-    String why = reason;
+    Reason why = reason;
     if (why == null) {
-      why = state == State.HELD ? job.heldFor() : state.isEnd() ? whyAll(job, null) : null;
+      why = state == State.HELD ? job.holdReason() : state.isEnd() ? whyAll(job, null) : null;
     }
     return new Draft(job.spec())
         .with(id, id, null)
@@ -102,22 +104,23 @@ final class JobViews {
   }
 
   /** One task. */
-  JobView task(Job job, int position, BooksView view, Now now, String reason) {
+  JobView task(Job job, int position, BooksView view, Now now, Reason reason) {
     TaskState element = job.element(position);
     RecordedEnd ending = job.ending(position);
     Report.Guest guest = view.guest(job, position);
     Draft draft = draft(job, view.specOf(job, position), position).priority(job.priority());
-    String why = reason;
+    Reason why = reason;
     State state = view.state(job, position, now);
     if (why == null && element != null) {
-      why = state == State.FROZEN && element.held() != null ? element.held() : element.why();
+      why =
+          state == State.FROZEN && element.held() != null ? element.holdReason() : element.reason();
     }
     boolean rests = isForOwner(guest);
     if (rests) {
-      why = element.host().node() + " is needed by its owner: it goes on afterwards";
+      why = InterruptionReasons.ownerActive(element.host().node());
     }
-    if (ending != null && ending.exit() != null && ending.exit().why() != null) {
-      why = ending.exit().why();
+    if (ending != null && ending.exit() != null && ending.exit().cause() != null) {
+      why = ending.exit().reason();
     }
     draft.state(state.word(), why);
     long started = element != null && element.isPlaced() ? element.sinceMillis() : 0;
@@ -170,7 +173,7 @@ final class JobViews {
     } else {
       draft.compact();
     }
-    String why = ended.exit() == null ? null : ended.exit().why();
+    Reason why = ended.exit() == null ? null : ended.exit().reason();
     return draft
         .state(stateOf(ended.outcome()).word(), why)
         .times(job.spec().array() == null ? job.submittedAt() : 0, ended.startedAt(), ended.at())
@@ -203,15 +206,15 @@ final class JobViews {
    *
    * @param last an end that the books don't have yet, or null
    */
-  private static String whyAll(Job job, BooksEvent.Ended last) {
-    Set<String> reasons = new HashSet<>();
+  private static Reason whyAll(Job job, BooksEvent.Ended last) {
+    Set<Reason> reasons = new HashSet<>();
     Stream.concat(
             job.endings().keySet().stream(),
             job.elements().stream().map(TaskState::ending).filter(Objects::nonNull))
         .filter(ending -> ending.outcome() != Outcome.DONE)
-        .forEach(ending -> reasons.add(ending.exit() == null ? null : ending.exit().why()));
+        .forEach(ending -> reasons.add(ending.exit() == null ? null : ending.exit().reason()));
     if (last != null && last.outcome() != Outcome.DONE) {
-      reasons.add(last.exit() == null ? null : last.exit().why());
+      reasons.add(last.exit() == null ? null : last.exit().reason());
     }
     return reasons.size() == 1 ? reasons.iterator().next() : null;
   }
@@ -264,7 +267,8 @@ final class JobViews {
         job.timeLimitSeconds(),
         job.partition(),
         element.attempts(),
-        job.exports());
+        job.exports(),
+        element.cause());
   }
 
   private Draft draft(Job job, JobSpec spec, int position) {
@@ -292,7 +296,8 @@ final class JobViews {
         instant(attempt.endedAtMillis()),
         attempt.why(),
         from == null ? null : instant(from),
-        from != null && from == 0 ? Boolean.TRUE : null);
+        from != null && from == 0 ? Boolean.TRUE : null,
+        attempt.cause());
   }
 
   private static MoveView move(MoveLine line) {
@@ -318,7 +323,7 @@ final class JobViews {
     private String job;
     private Integer task;
     private String state;
-    private String reason;
+    private Reason reason;
     private Integer priority;
     private String host;
     private Integer incarnation;
@@ -358,7 +363,7 @@ final class JobViews {
       return this;
     }
 
-    Draft state(String word, String why) {
+    Draft state(String word, Reason why) {
       state = word;
       reason = why;
       return this;
@@ -447,7 +452,7 @@ final class JobViews {
           whole ? word(spec.kind() == null ? Kind.COMMAND : spec.kind()) : null,
           whole ? spec.command() : null,
           state,
-          reason,
+          Reason.textOf(reason),
           whole ? spec.user() : null,
           priority,
           whole ? spec.resources().withoutLabels().amounts() : null,
@@ -485,7 +490,8 @@ final class JobViews {
           whole && spec.timeLimitMillis() > 0 ? spec.timeLimitMillis() / MILLIS : null,
           whole && spec.slurm() != null ? spec.slurm().partition() : null,
           attempts,
-          whole && spec.exports() != null ? spec.exports().directories() : null);
+          whole && spec.exports() != null ? spec.exports().directories() : null,
+          Reason.causeOf(reason));
     }
   }
 }

@@ -7,6 +7,7 @@ import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import java.time.Instant;
@@ -97,6 +98,7 @@ final class NewsWriter {
       draft.state = "waiting";
       draft.incarnation = e.incarnation();
       draft.reason = e.why();
+      draft.cause = e.cause();
       draft.add();
     }
   }
@@ -166,6 +168,7 @@ final class NewsWriter {
     private Integer incarnation;
     private Exit exit;
     private String reason;
+    private Cause cause;
     private Double pauseSeconds;
 
     Draft(String event, long job, JobSpec spec, long at) {
@@ -192,7 +195,8 @@ final class NewsWriter {
               incarnation,
               exit,
               reason,
-              pauseSeconds));
+              pauseSeconds,
+              cause));
     }
   }
 }

@@ -2,8 +2,10 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.keeper.BodyExit;
 import dev.mosey.node.keeper.BodyRefusal;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /** What a {@link Body} tells the actor that drives it. */
@@ -44,7 +46,7 @@ sealed interface BodyEvent {
   record Usage(long cpuMillis, long rssBytes, int processes) implements BodyEvent {}
 
   /** It takes more than it may, and is to be ended for that. */
-  record Exceeds(String why) implements BodyEvent {}
+  record Exceeds(Reason why) implements BodyEvent {}
 
   /**
    * Stands still at a safe point and is packed; {@link Paused} or {@link NotPaused} follows. Told
@@ -112,13 +114,18 @@ sealed interface BodyEvent {
    * It was ended by no doing of its own or its user's, nor for its lease: the keeper is gone.
    * Nothing of it runs any more.
    */
-  record Lost(String why, long cpuMillis) implements BodyEvent {
+  record Lost(Reason why, long cpuMillis) implements BodyEvent {
+
+    static Lost of(String error, long cpuMillis) {
+      return new Lost(InterruptionReasons.processLost(error), cpuMillis);
+    }
+
     /**
      * Ended by its keeper when its lease was over: that is no end of its own, also where a renewal
      * came in the same moment.
      */
     static Lost leaseLapsed(long cpuMillis) {
-      return new Lost("its lease lapsed", cpuMillis);
+      return new Lost(InterruptionReasons.LEASE_NOT_RENEWED, cpuMillis);
     }
   }
 

@@ -15,6 +15,7 @@ import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.node.stream.LeftStreams;
 import dev.mosey.node.user.Account;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Blob;
@@ -604,10 +605,10 @@ final class CommandBody implements Body {
       boolean itself = BodyEvent.Ended.byItself(exit);
       Exit how = BodyEvent.Ended.exit(exit);
       if (unsaved && how.shellStatus() != KILLED) {
-        how = how.because(Exit.NOT_SAVED);
+        how = how.withReason(ExitReasons.NOT_SAVED);
       }
       if (how.shellStatus() == KILLED && group != null && BodyGroups.hasRunOut(group)) {
-        how = how.because(MemoryLimit.usedUp(order.spec().resources().memoryMb()));
+        how = how.withReason(ExitReasons.memoryLimit(order.spec().resources().memoryMb()));
       }
       if (exit.peakRssBytes() >= LARGE_BYTES) {
         // For those of its array that come after it.
@@ -652,13 +653,14 @@ final class CommandBody implements Body {
   private synchronized void reportLoss(Exit how, String reason) {
     if (isKilled) {
       tell.accept(
-          new BodyEvent.Ended(Exit.signal(SIGKILL).because(how.why()), cpuMillisBefore, false));
+          new BodyEvent.Ended(
+              Exit.signal(SIGKILL).withReason(how.reason()), cpuMillisBefore, false));
       return;
     }
     if (attachment != null) {
       attachment.close();
     }
-    tell.accept(new BodyEvent.Lost(reason, cpuMillisBefore));
+    tell.accept(BodyEvent.Lost.of(reason, cpuMillisBefore));
   }
 
   /** Continues with a program that has saved itself, once its writes are at home. */
@@ -852,7 +854,7 @@ final class CommandBody implements Body {
         tell.accept(
             lapsed
                 ? BodyEvent.Lost.leaseLapsed(cpuMillisBefore)
-                : new BodyEvent.Lost(reason, cpuMillisBefore));
+                : BodyEvent.Lost.of(reason, cpuMillisBefore));
       }
     }
 

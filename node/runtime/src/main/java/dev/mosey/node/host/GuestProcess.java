@@ -1,15 +1,19 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.cluster.Post;
+import dev.mosey.policy.end.Verdict;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsEffect.StartBody;
 import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.policy.host.Idleness;
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -191,7 +195,7 @@ final class GuestProcess {
     body.rest(rests);
     String unable = body.adopt(carried.body(), leaseOfBody());
     if (unable != null) {
-      kill(unable);
+      kill(InterruptionReasons.processLost(unable));
     }
     adopted.run();
     watch(carried.guest().startedAtMillis());
@@ -244,8 +248,8 @@ final class GuestProcess {
                 deadlineBootMillis = lease.deadlineBootMillis();
                 yield Behaviors.same();
               }
-              case ProcessCommand.Stop stop -> neverStarted(Exit.signal(15).because(stop.why()));
-              case ProcessCommand.Kill kill -> neverStarted(Exit.signal(9).because(kill.why()));
+              case ProcessCommand.Stop stop -> neverStarted(Exit.signal(15).withReason(stop.why()));
+              case ProcessCommand.Kill kill -> neverStarted(Exit.signal(9).withReason(kill.why()));
               case ProcessCommand.Pause ignored -> {
                 pausing.giveUp("it is only starting");
                 yield Behaviors.same();
@@ -341,7 +345,7 @@ final class GuestProcess {
                 yield Behaviors.same();
               }
               case TimeLimit ignored ->
-                  stop(new ProcessCommand.Stop(start.spec().graceMillis(), "time limit"));
+                  stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.TIME_LIMIT));
               case Warning(SlurmSpec wish) -> {
                 if (Boolean.TRUE.equals(wish.batch())) {
                   body.signalFirst(wish.signal());
@@ -393,16 +397,16 @@ final class GuestProcess {
         }
         int most = shared.settings().processesMax();
         if (most > 0 && usage.processes() > most) {
-          return kill("it was " + usage.processes() + " processes; processes-max is " + most);
+          return kill(ExitReasons.processLimit(usage.processes(), most));
         }
         boolean couldWork =
             outbox.empty() && !pausing.isWished() && !rests && !body.isBlockedOnFiles();
         if (idleness.isOver(cpuMillis, couldWork, millis()) && why.asked() == null) {
-          return stop(new ProcessCommand.Stop(start.spec().graceMillis(), "idle limit"));
+          return stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.IDLE_LIMIT));
         }
       }
-      case BodyEvent.Exceeds(String much) -> {
-        return kill(much);
+      case BodyEvent.Exceeds(Reason limit) -> {
+        return kill(limit);
       }
       case BodyEvent.Packing packing -> pausing.packing(packing);
       case BodyEvent.Paused paused -> paused(paused);
@@ -518,7 +522,7 @@ final class GuestProcess {
     return Behaviors.same();
   }
 
-  private Behavior<ProcessCommand> kill(String because) {
+  private Behavior<ProcessCommand> kill(Reason because) {
     why.killed(because);
     body.kill();
     // Its end is told after its last output, and others may wait for it: not for its home as well.
@@ -530,7 +534,7 @@ final class GuestProcess {
     boolean taken = outbox.empty();
     Image files = ended.files() == null ? null : pausing.image(ended.files());
     Exit exit = why.of(ended.exit(), ended.itself());
-    body.told(exit);
+    body.told(Verdict.shown(exit));
     return over(
         ended.cpuMillis(),
         new GuestsInput.BodyEnded(id, incarnation, exit, outbox.ends(), now(), taken, files),

@@ -1,10 +1,13 @@
 package dev.mosey.node.host;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mosey.node.keeper.Handed;
 import dev.mosey.node.stream.LeftStreams;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.List;
@@ -33,7 +36,7 @@ public record HandedOver(
    * @param body under the keeper
    * @param taken how much of its output its home has
    * @param output what its home has not taken, in order
-   * @param stopped why it was asked to end, or null
+   * @param stopped why it was asked to end, or null; older daemons hand over only a text
    * @param rests whether it stands still for the owner of this machine
    * @param restedMillis for how long it has done so
    */
@@ -42,11 +45,11 @@ public record HandedOver(
       Kept body,
       OutputEnds taken,
       List<Output> output,
-      String stopped,
+      @JsonProperty("stop_reason") @JsonAlias("stopped") Reason stopped,
       boolean rests,
       long restedMillis) {
     /** One that has run all the time. */
-    public Carried(Guest guest, Kept body, OutputEnds taken, List<Output> output, String stopped) {
+    public Carried(Guest guest, Kept body, OutputEnds taken, List<Output> output, Reason stopped) {
       this(guest, body, taken, output, stopped, false, 0);
     }
 

@@ -10,6 +10,7 @@ import dev.mosey.policy.host.GuestsEffect;
 import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.policy.host.HostMachine;
 import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -164,7 +165,10 @@ final class HostActor {
     } else {
       handle(
           new GuestsInput.BodyLost(
-              guest.id(), guest.incarnation(), ready.failed().why(), carried.taken()));
+              guest.id(),
+              guest.incarnation(),
+              InterruptionReasons.processLost(ready.failed().why()),
+              carried.taken()));
     }
   }
 
@@ -228,7 +232,7 @@ final class HostActor {
             case ProcessHost.Succeed(var books, var replyTo) -> replyTo.tell(succeed(books));
             case ProcessHost.ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
             case ProcessHost.HandOver wish -> {
-              handle(new GuestsInput.HandOver("its host's daemon restarts"));
+              handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
               handing.begin(wish, bodies::close);
             }
             case HandingOver.Step step -> {
@@ -485,7 +489,7 @@ final class HostActor {
     shuttingDown = replyTo;
     mode = GuestsInput.Mode.BLOCKED;
     handle(new GuestsInput.CapacityChanged(capacity, mode));
-    handle(new GuestsInput.LeaveAll("its host is shut down"));
+    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
     endIfShutDown();
   }
 

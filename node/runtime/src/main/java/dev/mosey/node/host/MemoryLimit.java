@@ -1,6 +1,7 @@
 package dev.mosey.node.host;
 
 import dev.mosey.node.keeper.BodyMemory;
+import dev.mosey.policy.reason.ExitReasons;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -51,26 +52,7 @@ final class MemoryLimit {
     looks = false;
     lookedNanos = System.nanoTime();
     if (usedMb > mostMb) {
-      tell.accept(new BodyEvent.Exceeds(used(usedMb, mostMb)));
+      tell.accept(new BodyEvent.Exceeds(ExitReasons.memoryLimit(usedMb, mostMb)));
     }
-  }
-
-  /** What is said when the kernel gave it all of that, and no more. */
-  static String usedUp(double mostMb) {
-    return used(mostMb, mostMb) + " and needed more";
-  }
-
-  static String used(double usedMb, double mostMb) {
-    String used = shown(usedMb);
-    String most = shown(mostMb);
-    return used.equals(most) && usedMb > mostMb
-        ? "used %.0f MB of %.0f MB".formatted(Math.ceil(usedMb), mostMb)
-        : "used " + used + " of " + most;
-  }
-
-  private static String shown(double megabytes) {
-    return megabytes < 1024
-        ? "%.0f MB".formatted(megabytes)
-        : "%.1f GB".formatted(megabytes / 1024).replace(".0", "");
   }
 }

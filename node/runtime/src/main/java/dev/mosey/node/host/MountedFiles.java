@@ -5,6 +5,7 @@ import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.policy.end.Verdict;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Exports;
 import java.nio.file.Path;
@@ -74,14 +75,13 @@ final class MountedFiles {
     boolean hasSucceeded = Verdict.of(exit) == Verdict.GOOD;
     if (result.outcome() == Outcome.WRITE_FAILED) {
       return (hasSucceeded ? Exit.code(OWN_FAILURE) : exit)
-          .because(order.id().home() + " rejected a write to " + result.reason());
+          .withReason(ExitReasons.writeRejected(order.id().home(), result.reason()));
     }
     if (!hasSucceeded
-        && exit.why() == null
+        && exit.cause() == null
         && exit.code() != null
         && !result.hiddenPath().isEmpty()) {
-      return exit.because(
-          "it looked for " + result.hiddenPath() + ", which is exported only if --files names it");
+      return exit.withReason(ExitReasons.notExported(result.hiddenPath()));
     }
     return exit;
   }

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.OutputTaken;
 import java.util.List;
@@ -36,10 +37,10 @@ sealed interface ProcessCommand {
   record Resume() implements ProcessCommand {}
 
   /** SIGTERM, and SIGKILL after the grace. */
-  record Stop(long graceMillis, String why) implements ProcessCommand {}
+  record Stop(long graceMillis, Reason why) implements ProcessCommand {}
 
   /** End it at once; what it said goes home all the same, if that still takes it. */
-  record Kill(String why) implements ProcessCommand {}
+  record Kill(Reason why) implements ProcessCommand {}
 
   /** How long it may run, on the boot clock; {@link Long#MAX_VALUE} = unbounded. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}

@@ -11,9 +11,11 @@ import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.io.IOException;
@@ -55,6 +57,7 @@ public final class StoreMemory implements HostMemory {
    * @param why one line, or null
    * @param outputTaken whether the home has all of its output
    * @param cutOff whether its lease lapsed while the host was awake
+   * @param cause the code for {@code why}; older versions wrote none
    */
   private record Kept(
       ProcessId id,
@@ -70,7 +73,8 @@ public final class StoreMemory implements HostMemory {
       long cpuMillis,
       String progress,
       boolean cutOff,
-      FrozenBy frozen) {}
+      FrozenBy frozen,
+      Cause cause) {}
 
   /**
    * Reads what was remembered.
@@ -199,7 +203,7 @@ public final class StoreMemory implements HostMemory {
               guest.image(),
               guest.ends(),
               guest.exit(),
-              guest.why(),
+              Reason.textOf(guest.why()),
               guest.outputTaken(),
               guest.arrivedAtMillis(),
               guest.startedAtMillis(),
@@ -207,7 +211,8 @@ public final class StoreMemory implements HostMemory {
               guest.cpuMillis(),
               guest.progress(),
               guest.cutOff(),
-              guest.frozen()));
+              guest.frozen(),
+              Reason.causeOf(guest.why())));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -241,7 +246,7 @@ public final class StoreMemory implements HostMemory {
         kept.exit(),
         kept.outputTaken(),
         null,
-        kept.why(),
+        Reason.of(kept.cause(), kept.why()),
         null,
         kept.arrivedAtMillis(),
         kept.startedAtMillis(),

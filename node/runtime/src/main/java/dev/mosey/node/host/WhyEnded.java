@@ -1,14 +1,16 @@
 package dev.mosey.node.host;
 
 import dev.mosey.policy.end.Verdict;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.Reason;
 
 /** What its host had to do with the end of one body. Called by one {@link GuestProcess} only. */
 final class WhyEnded {
   private static final int SIGKILL = 9;
 
   private final OutOfMemory memory;
-  private String asked;
+  private Reason asked;
   private boolean killed;
 
   WhyEnded(OutOfMemory memory) {
@@ -16,14 +18,14 @@ final class WhyEnded {
   }
 
   /** It is asked to end; the first reason counts, and null is none. */
-  void asked(String why) {
+  void asked(Reason why) {
     if (asked == null) {
       asked = why;
     }
   }
 
   /** The same, with a signal that nobody survives. */
-  void killed(String why) {
+  void killed(Reason why) {
     asked(why);
     killed = true;
   }
@@ -34,7 +36,7 @@ final class WhyEnded {
   }
 
   /** Why it was asked to end, or null. */
-  String asked() {
+  Reason asked() {
     return asked;
   }
 
@@ -47,11 +49,11 @@ final class WhyEnded {
    */
   Exit of(Exit exit, boolean itself) {
     boolean sigkill = exit.shellStatus() == Exit.signal(SIGKILL).shellStatus();
-    if (sigkill && !killed && exit.why() != null) {
+    if (sigkill && !killed && exit.cause() != null) {
       return exit; // its control group knows it better
     }
     if (sigkill && !killed && memory.hasKilled()) {
-      return exit.because(Exit.OUT_OF_MEMORY);
+      return exit.withReason(ExitReasons.OUT_OF_MEMORY);
     }
     return Verdict.said(exit, itself, asked);
   }

@@ -2,6 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.host.BodyEvent.Packed;
 import dev.mosey.policy.end.Verdict;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.protocol.job.Exit;
@@ -88,10 +89,10 @@ final class WorkDirectory {
     try (InputStream image =
         place.files().packed(user, () -> DirectoryImage.packWithTimes(named(missed), bounds))) {
       Packed packed = new Packed(place.blobs().put(image), DirectoryImage.FORMAT, -1, -1);
-      return new Left(exit.why() == null ? exit.without(missed) : exit, packed);
+      return new Left(exit.cause() == null ? exit.without(missed) : exit, packed);
     } catch (IOException | RuntimeException e) {
       Exit ended = Verdict.of(exit) == Verdict.GOOD ? Exit.code(OWN_FAILURE) : exit;
-      return new Left(ended.because("its files can't be kept: " + Lines.of(e)), null);
+      return new Left(ended.withReason(ExitReasons.resultsNotStored(Lines.of(e))), null);
     }
   }
 

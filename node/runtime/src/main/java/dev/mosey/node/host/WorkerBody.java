@@ -399,7 +399,7 @@ final class WorkerBody implements Body {
     @Override
     public void lost(dev.mosey.node.keeper.KeeperBody body, String reason) {
       if (!gone()) {
-        tell.accept(lapsed ? BodyEvent.Lost.leaseLapsed(0) : new BodyEvent.Lost(reason, 0));
+        tell.accept(lapsed ? BodyEvent.Lost.leaseLapsed(0) : BodyEvent.Lost.of(reason, 0));
       }
     }
 

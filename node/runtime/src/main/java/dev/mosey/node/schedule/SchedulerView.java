@@ -9,13 +9,16 @@ import dev.mosey.policy.balance.Prospect;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.policy.place.Obstacles;
 import dev.mosey.policy.place.Room;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
 import java.time.Instant;
 import java.util.Comparator;
@@ -88,14 +91,15 @@ public record SchedulerView(
    * @param needs what the machine must be on which it goes on; null = any
    */
   public List<WhyView.Candidate> candidates(
-      JobId job, JobSpec spec, Map<NodeName, String> refused, MachineKind needs) {
-    Map<NodeName, String> all = new HashMap<>(refused);
+      JobId job, JobSpec spec, Map<NodeName, Reason> refused, MachineKind needs) {
+    Map<NodeName, Reason> all = new HashMap<>(refused);
     for (Room room : rooms()) {
       String obstacle = needs == null ? null : needs.obstacle(room.state());
       String forbidden = picture.refusal(self, room.state().name());
-      String refusal = forbidden == null ? obstacle : forbidden;
-      if (refusal != null) {
-        all.put(room.state().name(), refusal);
+      if (forbidden != null) {
+        all.put(room.state().name(), NodeReasons.forbidden(forbidden));
+      } else if (obstacle != null) {
+        all.put(room.state().name(), NodeReasons.incompatible(obstacle));
       }
     }
     long stoodStill = job == null ? 0 : placing.stoodStillMillis(job, now.boot());
@@ -113,13 +117,18 @@ public record SchedulerView(
   /** The same with the reason that its owner gives it. */
   private WhyView.Candidate closed(WhyView.Candidate each) {
     String why =
-        each.why().equals(Obstacles.TAKES_NONE)
+        each.cause() == Cause.NODE_CLOSED && !each.lasting()
             ? picture.closedFor(NodeName.of(each.node()))
             : null;
     return why == null
         ? each
         : new WhyView.Candidate(
-            each.node(), false, each.why() + ": " + why, each.lasting(), each.keptFor());
+            each.node(),
+            false,
+            NodeReasons.closed(why).text(),
+            false,
+            each.keptFor(),
+            each.cause());
   }
 
   private static WhyView.Candidate triedAnew(WhyView.Candidate could, long stoodStillMillis) {
@@ -164,6 +173,11 @@ public record SchedulerView(
   /** Whether the moves of this node pay, in one line. */
   public String movesPay() {
     return owned.audit().sentence();
+  }
+
+  /** The factor by which a migration must exceed the usual gain; 1 unless recent ones lost time. */
+  public double caution() {
+    return owned.audit().caution();
   }
 
   /** Counters and gauges by their Prometheus name, {@code mosey_...}. */

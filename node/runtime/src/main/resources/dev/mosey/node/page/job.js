@@ -21,7 +21,7 @@ export function story(job) {
     const host = first ? first.from : run.host;
     steps.push({ at: run.started, what: (number ? "started again on " : "started on ") + host, host });
     if (run.ended) {
-      steps.push({ at: run.ended, what: "waits again", more: [local(run.reason)], bad: !/froz/.test(run.reason) });
+      steps.push({ at: run.ended, what: "waits again", more: [local(run.reason)], bad: run.cause !== "frozen" });
     }
   });
   for (const move of moves) {

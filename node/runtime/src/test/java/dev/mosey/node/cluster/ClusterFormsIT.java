@@ -7,6 +7,8 @@ import dev.mosey.node.testcluster.ClusterLogs;
 import dev.mosey.node.testcluster.Diary;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.job.Cause;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -92,8 +94,8 @@ final class ClusterFormsIT {
       assertThat(copy.awaitExit()).isEqualTo(1);
       assertThat(copy.written())
           .containsPattern(
-              "mosd: gamma is not let in: (alpha|beta|gamma) refuses it: a node called gamma with"
-                  + " the same job records runs already, at ");
+              "mosd: gamma cannot join its cluster: rejected by (alpha|beta|gamma): a node called"
+                  + " gamma with the same job records is already running at ");
     }
     assertThat(diary.of(id, "started")).hasSize(2);
     diary.release("copied");
@@ -160,8 +162,8 @@ final class ClusterFormsIT {
       assertThat(impostor.awaitExit()).isEqualTo(1);
       assertThat(impostor.written())
           .contains(
-              "mosd: gamma is not let in: alpha refuses it: another node called gamma, with other"
-                  + " job records, belongs to the cluster");
+              "mosd: gamma cannot join its cluster: rejected by alpha: another node called gamma,"
+                  + " with other job records, belongs to the cluster");
     }
   }
 
@@ -169,7 +171,9 @@ final class ClusterFormsIT {
     TestNode delta = cluster.add("delta").set("cluster.heartbeat-pause", "7s").start();
     assertThat(delta.awaitExit()).isEqualTo(1);
     assertThat(delta.written())
-        .contains("mosd: delta is not let in: alpha refuses it: its settings under mosd.cluster");
+        .contains(
+            "mosd: delta cannot join its cluster: rejected by alpha: the settings under"
+                + " mosd.cluster");
   }
 
   private static void copyTree(Path from, Path to) throws IOException {
@@ -191,8 +195,10 @@ final class ClusterFormsIT {
       assertThat(stranger.awaitExit()).isEqualTo(1);
       assertThat(stranger.written())
           .contains(
-              "mosd: stranger is not let in: " + seed + " belongs to a cluster with another key")
-          .contains("hint: moskey invite there prints a line for moskey join here");
+              "mosd: stranger cannot join its cluster: "
+                  + seed
+                  + " belongs to a cluster with another key")
+          .contains("hint: " + JoinReasons.hint(Cause.WRONG_KEY));
       // With its own there, it joins them, though they answer later.
       TestNode friend = strangers.node("friend").start().awaitUp();
       friend.sigstop();
@@ -205,8 +211,8 @@ final class ClusterFormsIT {
       assertThat(stranger.awaitExit()).isZero();
       friend.sigstop();
       stranger.set("cluster.knock-interval", "100ms").start();
-      stranger.awaitLine(
-          "mosd: stranger still looks for its cluster, but " + seed + " belongs to ");
+      stranger.awaitLine("mosd: stranger has not joined its cluster: " + seed + " belongs to ");
+      stranger.awaitLine("cause: wrong_key");
       friend.sigcont();
       strangers.awaitUp(2);
     }

@@ -2,6 +2,7 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -136,15 +137,11 @@ class CourierTest {
       ways.judge(new Ways.Visited("gamma", "10.0.0.3:17355", BLOCKED));
     }
     assertThat(ways.notes())
-        .containsExactly(
-            "alpha can't reach beta at 10.0.0.2:17355, though it lives: timed out; on beta let that"
-                + " port in, as by sudo ufw allow 17355/tcp");
+        .containsExactly(JoinReasons.portBlocked("alpha", "beta", "10.0.0.2:17355", "timed out"));
     Courier.Visit deaf = new Courier.Visit(null, "timed out", true);
     ways.judge(new Ways.Visited("beta", "10.0.0.2:17355", deaf));
     assertThat(ways.notes())
-        .containsExactly(
-            "beta can't reach alpha at 10.0.0.1:17355, though it lives: timed out; on alpha let"
-                + " that port in, as by sudo ufw allow 17355/tcp");
+        .containsExactly(JoinReasons.portBlocked("beta", "alpha", "10.0.0.1:17355", "timed out"));
     ways.judge(new Ways.Visited("beta", "10.0.0.2:17355", new Courier.Visit(null, null, true)));
     assertThat(ways.notes()).isEmpty();
   }

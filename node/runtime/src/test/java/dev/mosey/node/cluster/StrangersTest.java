@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.Strangers.Alone;
 import dev.mosey.node.cluster.Strangers.Search;
+import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.job.Reason;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class StrangersTest {
-  private static final String WHY = "a:1 belongs to a cluster with another key";
+  private static final Reason WHY = JoinReasons.wrongKey("a:1");
   private static final Set<String> SEED = Set.of("a:1");
   private static final Set<String> BOTH = Set.of("a:1", "b:1");
 

@@ -354,8 +354,7 @@ final class BadHttpIT {
     Answer much = http().post("/jobs", submit("\"resources\":{\"memory_mb\":1e9},\"hold\":true"));
     assertThat(much.status()).isEqualTo(201);
     assertThat(much.json().path("note").asText())
-        .startsWith("no node can run this now: memory: 1000000000 MiB wanted, ")
-        .endsWith(" MiB in all");
+        .matches("no node can run this now: needs 1000000000 MiB of memory; the node has \\d+ MiB");
     Answer away = http().post("/jobs", submit("\"on\":[\"delta\"]"));
     assertThat(away.json().path("note").asText())
         .isEqualTo("no node can run this now: the job runs only on delta");
@@ -366,8 +365,8 @@ final class BadHttpIT {
     assertThat(fits.json().has("note")).as(fits.text()).isFalse();
     why = "/jobs/" + fits.json().path("id").asText() + "/why";
     assertThat(http().get(why).json().has("nodes")).as("it is held").isFalse();
-    assertThat(http().get(why + "?node=alpha").json().path("nodes").findValuesAsText("why"))
-        .containsExactly("its slot is taken");
+    assertThat(http().get(why + "?node=alpha").json().path("nodes").findValuesAsText("cause"))
+        .containsExactly("node_busy");
     assertThat(http().get("/processes?node=alpha").json().path("items").findValuesAsText("id"))
         .containsExactly("alpha.1");
   }

@@ -171,8 +171,12 @@ final class GatewayIT {
     beta().post("/jobs/" + id + "/cancel", "");
     beta().get("/jobs/" + id + "/wait?timeout=30");
     assertThat(why.get("summary").asText())
-        .startsWith("1 task waits at beta: " + id + " is next, but no node can run it (alpha: mem")
-        .endsWith(" MiB in all)");
+        .startsWith(
+            "1 task waits at beta: "
+                + id
+                + ": next in the queue; no node can run it (alpha: needs ")
+        .endsWith(" MiB)");
+    assertThat(why.get("nodes").findValuesAsText("cause")).containsOnly("node_unsuitable");
     assertThat(why.get("homes").findValuesAsText("id")).containsExactly(id);
     assertThat(why.get("nodes").findValuesAsText("node")).containsExactly("alpha", "beta");
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.home.HomeView;
 import dev.mosey.policy.home.WhyWaiting;
-import dev.mosey.policy.home.WhyWaiting.Reason;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.Page;
@@ -12,6 +12,8 @@ import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.api.WhyView.OfHome;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.load.LoadReport;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class WhyTest {
   private static WhyView why(String host, HomeView.Loss loss) {
@@ -120,37 +124,60 @@ class WhyTest {
         job, Optional.of(why), Optional.empty(), List.of(nodes), Optional.of(NodeName.of("alpha")));
   }
 
+  private static WhyWaiting queued(int ahead, long retryAtMillis) {
+    return new WhyWaiting(
+        PendingReasons.queued(ahead, Map.of()), retryAtMillis, 0, 0, ahead, Map.of(), null);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "HELD, held",
+    "HOSTS_DIED, held",
+    "FROM_BACKUP, held",
+    "FROZEN, frozen",
+    "RETRY_DELAY, resting",
+    "BEGIN_TIME, begin",
+    "DEPENDENCY, dependency",
+    "ARRAY_LIMIT, at_once",
+    "USER_LIMIT, user_limit",
+    "QUEUED, queued"
+  })
+  void reasonKeepsTheWordsOfReleasedVersions(Cause cause, String word) {
+    WhyWaiting why = new WhyWaiting(new Reason(cause, "text"), 0, 0, 0, 0, Map.of(), null);
+    assertThat(waits(why).reason()).isEqualTo(word);
+  }
+
   @Test
   void whatEveryNodeRefusesForGoodDoesNotWaitForRoom() {
-    WhyWaiting next = new WhyWaiting(Reason.QUEUED, 0, null, 0, 0, 0, Map.of());
+    WhyWaiting next = queued(0, 0);
     Candidate lacks = new Candidate("alpha", false, "there is no program 'gzip'", true);
     Candidate small = new Candidate("beta", false, "cores: 9 wanted, 2 in all", true);
     Candidate full = new Candidate("gamma", false, "its slot is taken", false);
     assertThat(waits(next, lacks, small))
-        .returns("alpha.1 is next, but no node can run it", WhyView::summary)
+        .returns("alpha.1: next in the queue; no node can run it", WhyView::summary)
         .returns(List.of(lacks), WhyView::nodes);
-    WhyWaiting refused = new WhyWaiting(Reason.QUEUED, 90_500, null, 0, 0, 0, Map.of());
+    WhyWaiting refused = queued(0, 90_500);
     assertThat(waits(refused, lacks, small).summary())
-        .endsWith("no node can run it; it is tried again at 1970-01-01T00:01:30Z");
+        .endsWith("no node can run it; next attempt at 1970-01-01T00:01:30Z");
     assertThat(waits(next, lacks, full).summary())
         .as("what is said of one node regards all the same")
-        .isEqualTo("alpha.1 is next, and no node that could run it has room");
+        .isEqualTo("alpha.1: next in the queue; no suitable node has free capacity");
   }
 
   @Test
   void whatWaitsForRoomSaysWhetherThereIsAny() {
-    WhyWaiting next = new WhyWaiting(Reason.QUEUED, 0, null, 0, 0, 0, Map.of());
+    WhyWaiting next = queued(0, 0);
     Candidate full = new Candidate("alpha", false, "has no free slot: 2 of 2 are taken", false);
     Candidate free = new Candidate("beta", true, "has room", false);
     assertThat(waits(next, full))
-        .returns("alpha.1 is next, and no node that could run it has room", WhyView::summary)
+        .returns("alpha.1: next in the queue; no suitable node has free capacity", WhyView::summary)
         .returns(List.of(full), WhyView::nodes);
     assertThat(waits(next, full, free).summary())
-        .isEqualTo("alpha.1 is next, and a node has room for it");
-    WhyWaiting third = new WhyWaiting(Reason.QUEUED, 0, null, 0, 0, 2, Map.of());
+        .isEqualTo("alpha.1: next in the queue; a node has free capacity");
+    WhyWaiting third = queued(2, 0);
     assertThat(waits(third, full).summary())
-        .isEqualTo("2 jobs are before alpha.1, and no node that could run it has room");
-    assertThat(waits(next).summary()).endsWith("no node that could run it has room");
+        .isEqualTo("alpha.1: 2 jobs ahead in the queue; no suitable node has free capacity");
+    assertThat(waits(next).summary()).endsWith("no suitable node has free capacity");
   }
 
   private static WhyView atHome(String home, double waiting, Candidate... nodes) {

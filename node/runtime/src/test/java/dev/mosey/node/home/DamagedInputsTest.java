@@ -8,6 +8,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Orders.Order;
@@ -40,17 +41,16 @@ class DamagedInputsTest {
   private static void awaitFailed(TestHome home, JobId job, int task, String why) {
     ConditionWait.until(() -> home.stateOf(job).equals("failed"));
     JobView ended = home.read(view -> view.find(job.number(), task)).orElseThrow();
-    assertThat(ended.reason()).isEqualTo(why);
+    assertThat(ended.cause()).isEqualTo(Cause.INPUT_LOST);
+    assertThat(ended.reason()).contains(why);
     assertThat(ended.exit().code()).isEqualTo(125);
-    assertThat(home.find(job).orElseThrow().reason()).as("of the whole").isEqualTo(why);
+    assertThat(home.find(job).orElseThrow().reason()).as("of the whole").isEqualTo(ended.reason());
     ProcessId whole = job.process(ProcessId.SINGLE);
     ConditionWait.until(() -> home.history().knows(whole));
-    assertThat(home.history().find(whole).orElseThrow().reason()).isEqualTo(why);
+    assertThat(home.history().find(whole).orElseThrow().reason()).isEqualTo(ended.reason());
   }
 
-  private static final String NO_LIST =
-      "its list (--each-line) can't be read any more on the disk of alpha, its home: submit it"
-          + " again";
+  private static final String NO_LIST = "list (--each-line)";
 
   @Test
   void noTaskGetsALineOfADamagedListAndAllEnd() throws IOException {
@@ -89,11 +89,7 @@ class DamagedInputsTest {
       damage(home, env);
       beta.refuses = RefusalCode.NO_IMAGE;
       home.placeAt(beta.id());
-      awaitFailed(
-          home,
-          job,
-          ProcessId.SINGLE,
-          "its environment can't be read any more on the disk of alpha, its home: submit it again");
+      awaitFailed(home, job, ProcessId.SINGLE, "environment");
     }
   }
 }

@@ -8,12 +8,14 @@ import dev.mosey.node.store.HistoryStore;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
+import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.nio.file.Path;
@@ -295,9 +297,12 @@ class HomeHistoryTest {
       home.submit(spec("first"));
       JobId job = home.submit(spec("second"));
 
-      assertThat(home.find(job)).get().returns("1 job is before it", JobView::reason);
+      assertThat(home.find(job))
+          .get()
+          .returns(Cause.QUEUED, JobView::cause)
+          .returns(PendingReasons.queued(1, Map.of()).text(), JobView::reason);
       home.answerTo(new BooksCommand.Hold(job.number()));
-      assertThat(home.find(job)).get().returns("held until released", JobView::reason);
+      assertThat(home.find(job)).get().returns(Cause.HELD, JobView::cause);
       assertThat(home.find(JobId.parse("alpha.99"))).isEmpty();
     }
   }

@@ -13,8 +13,11 @@ import dev.mosey.policy.host.GuestsInput.BodyPauseFailed;
 import dev.mosey.policy.host.GuestsInput.BodyPaused;
 import dev.mosey.policy.host.GuestsInput.BodyStarted;
 import dev.mosey.policy.host.GuestsInput.OutputTakenAll;
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -84,7 +87,8 @@ class CommandTest {
     bench.await(BodyStarted.class);
     Exit exit = bench.await(BodyEnded.class).exit();
     assertThat(exit.signal()).isEqualTo(9);
-    assertThat(exit.why()).matches("used \\d+ MB of 64 MB");
+    assertThat(exit.cause()).isEqualTo(Cause.MEMORY_LIMIT);
+    assertThat(exit.why()).containsPattern("used \\d+ MB of 64 MB");
   }
 
   @Test
@@ -184,10 +188,11 @@ class CommandTest {
     while (bench.messages.get() <= full + 1) {
       LockSupport.parkNanos(1_000_000);
     }
-    process.tell(new ProcessCommand.Kill("moves"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     // Not lost with its warden, which would be killed after a while as well.
     BodyEnded ended = bench.await(BodyEnded.class);
-    assertThat(ended.exit()).isEqualTo(Exit.signal(9).because("moves"));
+    assertThat(ended.exit())
+        .isEqualTo(Exit.signal(9).withReason(InterruptionReasons.migrated(null)));
     assertThat(ended.outputTaken()).isFalse();
   }
 
@@ -201,9 +206,10 @@ class CommandTest {
 
   @Test
   void whomTheKernelKillsForWantOfMemoryIsToldFromWhoDiesOtherwise() throws IOException {
-    assertThat(diesBy("kill -9 $$")).isEqualTo(Exit.signal(9).because(Exit.OUT_OF_MEMORY));
+    assertThat(diesBy("kill -9 $$"))
+        .isEqualTo(Exit.signal(9).withReason(ExitReasons.OUT_OF_MEMORY));
     assertThat(diesBy("sh -c 'kill -9 $$'; exit $?"))
-        .isEqualTo(Exit.code(137).because(Exit.OUT_OF_MEMORY));
+        .isEqualTo(Exit.code(137).withReason(ExitReasons.OUT_OF_MEMORY));
     assertThat(diesBy("kill -15 $$")).isEqualTo(Exit.signal(15));
     Files.delete(bench.counters);
     bench.start(HostSpecs.shell(MoveMode.NEVER, "kill -9 $$"), null);
@@ -225,14 +231,15 @@ class CommandTest {
     bench.start(HostSpecs.with(null, null, 300, "sleep", "60"), null);
     bench.await(BodyStarted.class);
     assertThat(bench.await(BodyEnded.class).exit())
-        .isEqualTo(Exit.signal(15).because("time limit"));
+        .isEqualTo(Exit.signal(15).withReason(ExitReasons.TIME_LIMIT));
     JobSpec deaf =
         HostSpecs.shell(MoveMode.NEVER, "trap '' TERM; echo ready; while :; do sleep 1; done");
     ActorRef<ProcessCommand> process = bench.start(deaf, null);
     bench.await(BodyStarted.class);
     awaitOutput("ready"); // else it may not be deaf yet
-    process.tell(new ProcessCommand.Stop(300, "cancelled"));
-    assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.signal(9).because("cancelled"));
+    process.tell(new ProcessCommand.Stop(300, ExitReasons.CANCELLED));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .isEqualTo(Exit.signal(9).withReason(ExitReasons.CANCELLED));
   }
 
   /** What it says when its node ends it is not the status of what it has done. */
@@ -242,13 +249,13 @@ class CommandTest {
     bench.start(HostSpecs.with(null, null, 300, "sh", "-c", tidy), null);
     bench.await(BodyStarted.class);
     assertThat(bench.await(BodyEnded.class).exit())
-        .isEqualTo(Exit.signal(15).because("time limit"));
+        .isEqualTo(Exit.signal(15).withReason(ExitReasons.TIME_LIMIT));
     ActorRef<ProcessCommand> process = bench.start(HostSpecs.shell(MoveMode.NEVER, tidy), null);
     bench.await(BodyStarted.class);
     awaitOutput("ready");
-    process.tell(new ProcessCommand.Stop(10_000, "its host is shut down"));
+    process.tell(new ProcessCommand.Stop(10_000, InterruptionReasons.HOST_SHUTDOWN));
     assertThat(bench.await(BodyEnded.class).exit())
-        .isEqualTo(Exit.signal(15).because("its host is shut down"));
+        .isEqualTo(Exit.signal(15).withReason(InterruptionReasons.HOST_SHUTDOWN));
   }
 
   @Test
@@ -260,7 +267,7 @@ class CommandTest {
     process.tell(new ProcessCommand.SetLease(deadline));
     BodyLost lost = bench.await(BodyLost.class);
     assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(deadline);
-    assertThat(lost.why()).isEqualTo("its lease lapsed");
+    assertThat(lost.why().cause()).isEqualTo(Cause.LEASE_EXPIRED);
   }
 
   @Test
@@ -273,7 +280,7 @@ class CommandTest {
     process.tell(new ProcessCommand.SetLease(BootClock.system().millis() + 1_000));
     String stalls = "sleep 0.5; kill -STOP " + both + "; sleep 1; kill -CONT " + both;
     new ProcessBuilder("sh", "-c", stalls).start().waitFor();
-    assertThat(bench.await(BodyLost.class).why()).isEqualTo("its lease lapsed");
+    assertThat(bench.await(BodyLost.class).why().cause()).isEqualTo(Cause.LEASE_EXPIRED);
   }
 
   @Test
@@ -292,8 +299,9 @@ class CommandTest {
     assertThat(Files.size(ticks)).isEqualTo(still);
     process.tell(new ProcessCommand.Resume());
     awaitGrowth(ticks);
-    process.tell(new ProcessCommand.Kill("moved"));
-    assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.signal(9).because("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .isEqualTo(Exit.signal(9).withReason(InterruptionReasons.migrated(null)));
   }
 
   private static void awaitGrowth(Path file) throws IOException {
@@ -324,8 +332,9 @@ class CommandTest {
     awaitGrowth(ticks);
     process.tell(new ProcessCommand.Pause(false));
     bench.await(BodyPaused.class);
-    process.tell(new ProcessCommand.Stop(10_000, "enough"));
-    assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.signal(15).because("enough"));
+    process.tell(new ProcessCommand.Stop(10_000, ExitReasons.CANCELLED));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .isEqualTo(Exit.signal(15).withReason(ExitReasons.CANCELLED));
   }
 
   @Test
@@ -342,7 +351,7 @@ class CommandTest {
     BodyPaused paused = bench.await(BodyPaused.class);
     assertThat(paused.image().format()).isEqualTo("directory/1");
     assertThat(paused.image().stdout()).isEqualTo(bench.stdout().length());
-    process.tell(new ProcessCommand.Kill("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     bench.await(BodyEnded.class);
     bench.start(spec, paused.image());
     bench.await(BodyStarted.class);
@@ -413,7 +422,7 @@ class CommandTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Pause(true));
     assertThat(bench.await(BodyPaused.class).image()).isNotNull();
-    process.tell(new ProcessCommand.Kill("enough"));
+    process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));
     bench.await(BodyEnded.class);
   }
 
@@ -471,7 +480,7 @@ class CommandTest {
       DirectoryImage.unpack(bytes, unpacked, HostSettings.defaults().checkpointBounds());
     }
     assertThat(unpacked.resolve("at")).hasContent("42");
-    process.tell(new ProcessCommand.Kill("enough"));
+    process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));
     bench.await(BodyEnded.class);
   }
 
@@ -503,7 +512,7 @@ class CommandTest {
     bench.start(HostSpecs.idle(1_000, MoveMode.NEVER, "sleep 60"), null);
     bench.await(BodyStarted.class);
     assertThat(bench.await(BodyEnded.class).exit())
-        .isEqualTo(Exit.signal(15).because("idle limit"));
+        .isEqualTo(Exit.signal(15).withReason(ExitReasons.IDLE_LIMIT));
     String writes = "for i in 1 2 3 4 5 6 7 8; do echo $i; sleep 0.3; done; exit 3";
     bench.start(HostSpecs.idle(1_500, MoveMode.NEVER, writes), null);
     bench.await(BodyStarted.class);
@@ -516,7 +525,8 @@ class CommandTest {
     // sleeps because that nothing happens takes a while to be seen
     Thread.sleep(2_500);
     assertThat(bench.told).noneMatch(BodyEnded.class::isInstance);
-    process.tell(new ProcessCommand.Kill("enough"));
-    assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.signal(9).because("enough"));
+    process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .isEqualTo(Exit.signal(9).withReason(ExitReasons.CANCELLED));
   }
 }

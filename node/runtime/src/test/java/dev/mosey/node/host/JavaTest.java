@@ -10,6 +10,8 @@ import dev.mosey.policy.host.GuestsInput.BodyPauseFailed;
 import dev.mosey.policy.host.GuestsInput.BodyPaused;
 import dev.mosey.policy.host.GuestsInput.BodyStarted;
 import dev.mosey.policy.host.GuestsInput.OutputTakenAll;
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Image;
@@ -84,7 +86,7 @@ class JavaTest {
     Image image = bench.await(BodyPaused.class).image();
     assertThat(image.format()).isEqualTo("java/1");
     assertThat(image.stdout()).isEqualTo(bench.stdout().length());
-    process.tell(new ProcessCommand.Kill("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     bench.await(BodyEnded.class);
     Files.createFile(until);
     bench.start(spec, image);
@@ -103,7 +105,7 @@ class JavaTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Pause(true));
     Image image = bench.await(BodyPaused.class).image();
-    process.tell(new ProcessCommand.Kill("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     bench.await(BodyEnded.class);
     Path file = bench.blobs.path(image.blob().sha256());
     byte[] bytes = Files.readAllBytes(file);
@@ -154,8 +156,9 @@ class JavaTest {
     assertThat(bench.await(BodyPauseFailed.class).why())
         .startsWith("the state dev.mosey.node.host.Programs$Stuck$StuckState can't be written: ")
         .doesNotContain("\n");
-    process.tell(new ProcessCommand.Kill("enough"));
-    assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.signal(9).because("enough"));
+    process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .isEqualTo(Exit.signal(9).withReason(ExitReasons.CANCELLED));
   }
 
   @Test
@@ -192,7 +195,7 @@ class JavaTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Pause(true));
     Image image = bench.await(BodyPaused.class).image();
-    process.tell(new ProcessCommand.Kill("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     bench.await(BodyEnded.class);
     assertThat(trace).hasContent("x");
     return image;

@@ -8,14 +8,17 @@ import dev.mosey.node.keeper.Handed;
 import dev.mosey.node.store.AtomicFile;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.Lease;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
+import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.wire.Output;
 import dev.mosey.protocol.wire.Report.OutputEnds;
@@ -62,7 +65,7 @@ class LeftToTheNextTest {
         exit,
         exit != null,
         null,
-        "why",
+        new Reason(Cause.OTHER, "why"),
         null,
         1_700_000_000_001L,
         1_700_000_000_002L,
@@ -103,10 +106,13 @@ class LeftToTheNextTest {
                     new HandedOver.Kept(16, 17, 18),
                     new OutputEnds(60, 7),
                     List.of(new Output(ID, 3, 1, 60, new byte[] {10, 20, 30})),
-                    "cancelled")),
+                    ExitReasons.CANCELLED)),
             List.of());
     HandedOver read = Json.parse(golden("handed-over-1", Json.bytes(over)), HandedOver.class);
     assertThat(read).usingRecursiveComparison().isEqualTo(over);
+    assertThat(Json.parse(Json.bytes(over), HandedOver.class))
+        .usingRecursiveComparison()
+        .isEqualTo(over);
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.mosey.node.testcluster.Await;
 import dev.mosey.policy.host.GuestsInput.BodyEnded;
 import dev.mosey.policy.host.GuestsInput.BodyPaused;
 import dev.mosey.policy.host.GuestsInput.BodyStarted;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.MoveMode;
 import java.io.IOException;
@@ -144,7 +145,7 @@ class RestTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Rest(true));
     awaitState(true);
-    process.tell(new ProcessCommand.Stop(20_000, "cancelled"));
+    process.tell(new ProcessCommand.Stop(20_000, ExitReasons.CANCELLED));
     assertThat(bench.await(BodyEnded.class).exit().signal()).isEqualTo(15);
   }
 }

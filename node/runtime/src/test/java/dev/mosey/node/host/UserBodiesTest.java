@@ -11,6 +11,7 @@ import dev.mosey.policy.host.GuestsInput.BodyFailedToStart;
 import dev.mosey.policy.host.GuestsInput.BodyPaused;
 import dev.mosey.policy.host.GuestsInput.BodyStarted;
 import dev.mosey.policy.host.GuestsInput.OutputTakenAll;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -145,7 +146,7 @@ class UserBodiesTest {
     Image image = bench.await(BodyPaused.class).image();
     assertThat(people.shell(BOB, "ls " + directory.resolve("processes/alpha.17-1/checkpoint")))
         .contains("Permission denied");
-    process.tell(new ProcessCommand.Kill("moved"));
+    process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
     bench.await(BodyEnded.class);
     bench.log.clear();
     bench.start(spec, image);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.host.GuestsInput.BodyEnded;
 import dev.mosey.policy.host.GuestsInput.BodyFailedToStart;
 import dev.mosey.policy.host.GuestsInput.BodyStarted;
+import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Exit;
@@ -87,7 +88,7 @@ class WorkDirectoryTest {
                 + " echo no >plots/deep/c.txt && echo $MOSEY_INCARNATION >all/of/it/d");
     for (int incarnation = 1; incarnation <= 2; incarnation++) {
       BodyEnded ended = runs(spec);
-      assertThat(ended.exit()).isEqualTo(Exit.code(0).because("it left no missing*"));
+      assertThat(ended.exit()).isEqualTo(Exit.code(0).without(List.of("missing*")));
       assertThat(ended.files().at()).isEqualTo(ProcessFixture.SELF.node());
       assertThat(files(ended.files()))
           .containsExactly("all/of/it/d=" + incarnation, "plots/a.txt=HELLO");
@@ -99,7 +100,9 @@ class WorkDirectoryTest {
     JobSpec links = HostSpecs.staged(null, List.of("out"), "ln -s /etc/passwd out");
     BodyEnded ended = runs(links);
     assertThat(ended.exit())
-        .isEqualTo(Exit.code(125).because("its files can't be kept: the link out leads out of it"));
+        .isEqualTo(
+            Exit.code(125)
+                .withReason(ExitReasons.resultsNotStored("the link out leads out of it")));
     assertThat(ended.files()).isNull();
     BodyEnded fails = runs(HostSpecs.staged(null, List.of("out"), "echo half >out; exit 3"));
     assertThat(fails.exit()).isEqualTo(Exit.code(3));
@@ -115,7 +118,7 @@ class WorkDirectoryTest {
     BodyEnded ended = runs(HostSpecs.staged(null, List.of(pattern), script));
     assertThat(ended.exit().code()).isEqualTo(125);
     assertThat(ended.exit().why())
-        .startsWith("its files can't be kept: the name ")
+        .startsWith(ExitReasons.resultsNotStored("the name ").text())
         .contains("caf")
         .endsWith(".txt is not in UTF-8");
     assertThat(ended.files()).isNull();

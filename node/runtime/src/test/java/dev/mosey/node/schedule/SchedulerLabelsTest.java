@@ -12,6 +12,7 @@ import dev.mosey.policy.balance.MachineKind;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.QueueHead;
+import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
@@ -64,7 +65,7 @@ class SchedulerLabelsTest {
     waits();
     assertThat(bench.placed()).isEmpty();
     Optional<String> why = bench.read(view -> view.hopeless(SPEC));
-    assertThat(why).contains("not labelled ssd");
+    assertThat(why).contains(NodeReasons.missingLabel("ssd").text());
     gammaBearsIt();
     why = bench.read(view -> view.hopeless(SPEC));
     assertThat(why).isEmpty();

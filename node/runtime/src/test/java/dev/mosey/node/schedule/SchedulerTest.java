@@ -296,6 +296,7 @@ class SchedulerTest {
         .containsEntry("mosey_moves_judged_total", 8.0)
         .containsEntry("mosey_moves_caution", 2.0);
     assertThat(bench.read(SchedulerView::movesPay)).startsWith("moves have not paid lately");
+    assertThat(bench.read(SchedulerView::caution)).isGreaterThan(1);
 
     bench.scheduler.tell(
         new Scheduler.TunesChanged(new TuneSet(1, BETA, Map.of("cost.margin", "30"))));

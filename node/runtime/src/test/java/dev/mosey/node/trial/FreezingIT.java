@@ -46,7 +46,9 @@ class FreezingIT {
       }
       JsonNode seen = alpha.show(frozen);
       assertThat(seen.path("frozen").asText()).isEqualTo("load");
-      assertThat(seen.path("reason").asText()).contains("alpha had too much to do");
+      assertThat(seen.path("cause").asText()).isEqualTo("retry_delay");
+      assertThat(seen.at("/attempts/0/cause").asText()).isEqualTo("frozen");
+      assertThat(seen.path("reason").asText()).contains("alpha was overloaded");
       assertThat(seen.path("restarts").asInt()).isZero();
       diary.release("go");
       assertThat(alpha.awaitEnd(runs).path("state").asText()).isEqualTo("done");

@@ -179,8 +179,9 @@ final class HostLostIT {
         "it is held",
         () -> alpha.show(id).path("state").asText().equals("held"),
         () -> alpha.show(id).toString());
-    String died = "two nodes died while it ran: " + first.name() + ", " + second.host();
-    assertThat(alpha.show(id).path("reason").asText()).isEqualTo(died);
+    String died = first.name() + ", " + second.host();
+    assertThat(alpha.show(id).path("cause").asText()).isEqualTo("hosts_died");
+    assertThat(alpha.show(id).path("reason").asText()).endsWith(died);
     first.start();
     first.awaitMembers(Set.of("alpha", first.name()));
     assertThat(alpha.list("/jobs/" + id + "/why").path("summary").asText())

@@ -7,6 +7,7 @@ import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -391,7 +392,8 @@ final class Actions {
           "is to restart",
           w -> {
             w.handOversLeft--;
-            w.changeHost(name).take(new GuestsInput.HandOver("restart"), w);
+            w.changeHost(name)
+                .take(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART), w);
           });
     }
     if (host.mayHandOver()) {

@@ -4,6 +4,7 @@ import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
 import java.util.List;
@@ -81,7 +82,9 @@ final class FairSchedule {
   private void restart(NodeName name, int round) {
     boolean late = world.host(name).guests.handsOver() && round % PATIENCE == PATIENCE - 1;
     if (late && !world.host(name).guests.isReadyToHandOver()) {
-      world.changeHost(name).take(new GuestsInput.LeaveAll("restart"), world);
+      world
+          .changeHost(name)
+          .take(new GuestsInput.LeaveAll(InterruptionReasons.DAEMON_RESTART), world);
     }
     if (world.host(name).mayHandOver()) {
       Actions.handOver(world, name);

@@ -1,6 +1,7 @@
 package dev.mosey.sim.explore;
 
 import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import java.util.HashSet;
 import java.util.Set;
@@ -148,12 +149,12 @@ final class FleetFaults {
   }
 
   private void handOver(FleetNode node) {
-    fleet.take(node, new GuestsInput.HandOver("restart"));
+    fleet.take(node, new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     fleet.after(
         HAND_OVER_MILLIS,
         () -> {
           if (node.acts() && node.host.guests.handsOver() && !node.host.mayHandOver()) {
-            fleet.take(node, new GuestsInput.LeaveAll("restart"));
+            fleet.take(node, new GuestsInput.LeaveAll(InterruptionReasons.DAEMON_RESTART));
           }
           fleet.handOverIfReady(node);
         });

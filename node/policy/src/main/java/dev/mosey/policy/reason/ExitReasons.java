@@ -1,0 +1,146 @@
+package dev.mosey.policy.reason;
+
+import dev.mosey.protocol.api.JobView;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Reason;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/** Reasons why a task ended. */
+public final class ExitReasons {
+  public static final Reason CANCELLED = new Reason(Cause.CANCELLED, "cancelled");
+  public static final Reason TIME_LIMIT = new Reason(Cause.TIME_LIMIT, "time limit");
+  public static final Reason IDLE_LIMIT = new Reason(Cause.IDLE_LIMIT, "idle limit");
+  public static final Reason OUT_OF_MEMORY = new Reason(Cause.OUT_OF_MEMORY, Exit.OUT_OF_MEMORY);
+  public static final Reason NOT_SAVED = new Reason(Cause.NOT_SAVED, Exit.NOT_SAVED);
+
+  public static final Reason INPUT_LINE_LOST =
+      new Reason(Cause.INPUT_LOST, "the home has lost the task's line of --each-line");
+
+  public static final Reason CLIENT_GONE_AFTER_BACKUP =
+      new Reason(Cause.FROM_BACKUP, "restored from a backup; its mosrun client is gone");
+
+  private ExitReasons() {}
+
+  /** The host measured more memory than the job requested. */
+  public static Reason memoryLimit(double usedMb, double limitMb) {
+    String used = size(usedMb);
+    String limit = size(limitMb);
+    if (used.equals(limit)) {
+      // Rounding must not hide the excess.
+      used = String.format(Locale.ROOT, "%.0f MB", Math.ceil(usedMb));
+      limit = String.format(Locale.ROOT, "%.0f MB", limitMb);
+    }
+    return new Reason(Cause.MEMORY_LIMIT, "memory limit exceeded: used " + used + " of " + limit);
+  }
+
+  /** The kernel enforced the limit, so the host does not know how much the task needed. */
+  public static Reason memoryLimit(double limitMb) {
+    return new Reason(
+        Cause.MEMORY_LIMIT, "memory limit exceeded: needed more than " + size(limitMb));
+  }
+
+  private static String size(double megabytes) {
+    return megabytes < 1024
+        ? String.format(Locale.ROOT, "%.0f MB", megabytes)
+        : String.format(Locale.ROOT, "%.1f GB", megabytes / 1024).replace(".0", "");
+  }
+
+  /** The task had more processes than the setting {@code processes-max} allows. */
+  public static Reason processLimit(int processes, int limit) {
+    return new Reason(
+        Cause.PROCESS_LIMIT,
+        "too many processes: " + processes + " (processes-max is " + limit + ")");
+  }
+
+  /** These {@code --out} patterns matched no file. */
+  public static Reason outputMissing(List<String> patterns) {
+    return new Reason(
+        Cause.OUTPUT_MISSING,
+        patterns.stream()
+            .map(pattern -> "--out '" + pattern + "'")
+            .collect(Collectors.joining(" or ", "no files matched ", "")));
+  }
+
+  /** The host could not archive the result files. */
+  public static Reason resultsNotStored(String error) {
+    return new Reason(Cause.OUTPUT_FAILED, "cannot store the result files: " + error);
+  }
+
+  /** The home could not write the output or result files; the error names them. */
+  public static Reason resultsNotDelivered(String error) {
+    return new Reason(Cause.OUTPUT_FAILED, error);
+  }
+
+  /** The home rejected a buffered write to an exported file. */
+  public static Reason writeRejected(NodeName home, String pathAndError) {
+    return new Reason(Cause.OUTPUT_FAILED, home + " rejected a write to " + pathAndError);
+  }
+
+  /** The task failed after it looked for a path that is hidden by default. */
+  public static Reason notExported(String path) {
+    return new Reason(
+        Cause.NOT_EXPORTED,
+        "the task looked for " + path + ", which is exported only if --files names it");
+  }
+
+  /** The home cannot read one of the blobs that were submitted with the job. */
+  public static Reason inputLost(JobSpec spec, Blob lost, NodeName home) {
+    return new Reason(
+        Cause.INPUT_LOST,
+        home + " can no longer read the job's " + input(spec, lost) + "; submit the job again");
+  }
+
+  private static String input(JobSpec spec, Blob blob) {
+    if (blob.equals(spec.entries())) {
+      return "list (--each-line)";
+    }
+    if (blob.equals(spec.env())) {
+      return "environment";
+    }
+    if (blob.equals(spec.stdin())) {
+      return "standard input";
+    }
+    if (blob.equals(spec.jar())) {
+      return "jar";
+    }
+    return blob.equals(spec.script()) ? "script" : "input files (--in)";
+  }
+
+  /** Every host reported ENOENT, which the kernel also returns for a missing interpreter. */
+  public static Reason commandNotFound(String command) {
+    return new Reason(
+        Cause.COMMAND_NOT_FOUND,
+        command.contains("/")
+            ? command + ", or the interpreter in its first line, was not found on any host"
+            : command + ": not found on any host");
+  }
+
+  /** No host could execute the command, although at least one has it. */
+  public static Reason notExecutable(String command) {
+    return new Reason(Cause.NOT_EXECUTABLE, command + ": not executable on any host");
+  }
+
+  /**
+   * A dependency did not succeed.
+   *
+   * @param failure why the dependency failed, or null
+   */
+  public static Reason dependencyFailed(JobId dependency, String failure) {
+    String detail = failure == null ? "" : " (" + failure + ")";
+    return new Reason(
+        Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which failed" + detail);
+  }
+
+  /** The home of a dependency has no record of it. */
+  public static Reason dependencyUnknown(JobId dependency) {
+    return new Reason(
+        Cause.DEPENDENCY_FAILED, JobView.IN_VAIN + dependency + ", which is no longer known");
+  }
+}

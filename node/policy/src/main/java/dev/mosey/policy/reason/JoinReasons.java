@@ -1,0 +1,81 @@
+package dev.mosey.policy.reason;
+
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Reason;
+
+/** Reasons why a node cannot join its cluster. The node that cannot join shows them. */
+public final class JoinReasons {
+  public static final Reason STUCK =
+      new Reason(Cause.OTHER, "its previous cluster membership did not shut down");
+
+  private JoinReasons() {}
+
+  /** The only node that answered uses a different key. */
+  public static Reason wrongKey(String address) {
+    return new Reason(Cause.WRONG_KEY, address + " belongs to a cluster with another key");
+  }
+
+  /** A node is known to be up, but connections to its address fail with this error. */
+  public static Reason portBlocked(String from, String to, String address, String error) {
+    String port = address.substring(address.lastIndexOf(':') + 1);
+    return new Reason(
+        Cause.PORT_BLOCKED,
+        "%s is up, but %s cannot reach it at %s: %s; open the port on %s, for example with %s"
+            .formatted(to, from, address, error, to, "sudo ufw allow " + port + "/tcp"));
+  }
+
+  /** A member with other job records has the name. Older nodes match the first three words. */
+  public static Reason nameTaken(NodeName name) {
+    return new Reason(
+        Cause.NAME_TAKEN,
+        "another node called " + name + ", with other job records, belongs to the cluster");
+  }
+
+  /** A copy of the node's data directory is in use at this address. */
+  public static Reason duplicate(NodeName name, String address) {
+    return new Reason(
+        Cause.DUPLICATE_NODE,
+        "a node called " + name + " with the same job records is already running at " + address);
+  }
+
+  /** The member no longer supports the joining node's protocol. */
+  public static Reason oldProtocol(NodeName member, int version, int oldest) {
+    return new Reason(
+        Cause.INCOMPATIBLE_NODE,
+        member + " requires protocol version " + oldest + " or later; this node has " + version);
+  }
+
+  /** Only one of the two nodes runs jobs for several users. */
+  public static Reason sharingDiffers(NodeName member, boolean isSharedHere) {
+    String values = isSharedHere ? "enabled here but not on " : "disabled here but not on ";
+    return new Reason(
+        Cause.INCOMPATIBLE_NODE,
+        "mosd.users.shared is " + values + member + "; all members need the same value");
+  }
+
+  /** The digests of the cluster-wide settings differ. */
+  public static Reason settingsDiffer(NodeName member) {
+    return new Reason(
+        Cause.INCOMPATIBLE_NODE,
+        "the settings under mosd.cluster differ from those of "
+            + member
+            + "; all members need the same values");
+  }
+
+  /** A member sent this reason in its answer. */
+  public static Reason rejectedBy(NodeName member, Reason reason) {
+    return new Reason(reason.cause(), "rejected by " + member + ": " + reason.text());
+  }
+
+  /** Returns what the user can do about a cause, or null if its text says so already. */
+  public static String hint(Cause cause) {
+    if (cause == Cause.WRONG_KEY) {
+      return "run moskey invite on a member, then run the moskey join line that it prints here";
+    }
+    return cause == Cause.NAME_TAKEN
+        ? "choose another name with --name NAME (mosd and moskey join); if the other node is gone"
+            + " for good, run mosctl forget on a member"
+        : null;
+  }
+}

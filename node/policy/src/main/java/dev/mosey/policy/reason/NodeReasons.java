@@ -1,0 +1,149 @@
+package dev.mosey.policy.reason;
+
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.KeptRoom;
+import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/** Reasons why a node does not run a job. Callers show them next to the node's name. */
+public final class NodeReasons {
+  public static final Reason CLOSED = new Reason(Cause.NODE_CLOSED, "not accepting guests");
+  public static final Reason EXCLUDED = new Reason(Cause.NODE_EXCLUDED, "excluded by the job");
+  public static final Reason NOT_A_HOST = new Reason(Cause.NODE_UNSUITABLE, "does not run tasks");
+
+  public static final Reason NOT_OFFERED =
+      new Reason(Cause.NODE_BUSY, "has free capacity, but has not offered it to this home yet");
+
+  public static final Reason TASK_FAILED_THERE =
+      new Reason(Cause.NODE_FAILING, "the task has already failed on this node");
+
+  private NodeReasons() {}
+
+  /** A host refused to start a task, and explained why in this text. */
+  public static Reason refused(RefusalCode code, String text) {
+    Cause cause =
+        switch (code) {
+          case FULL -> Cause.NODE_BUSY;
+          case BLOCKED -> Cause.NODE_CLOSED;
+          case NO_DIRECTORY -> Cause.NO_DIRECTORY;
+          case NO_COMMAND -> Cause.COMMAND_NOT_FOUND;
+          case NOT_EXECUTABLE -> Cause.NOT_EXECUTABLE;
+          case NO_IMAGE, STALE, STOPPED -> Cause.NOT_STARTED;
+          case NOT_ABLE -> Cause.NODE_UNSUITABLE;
+          case NO_SPACE -> Cause.NO_SPACE;
+          case NO_USER -> Cause.NO_USER;
+          case RESTORE_FAILED, IMAGE_STALE -> Cause.RESTORE_FAILED;
+          case UNKNOWN -> Cause.OTHER;
+        };
+    return new Reason(cause, Objects.requireNonNullElse(text, cause.word()));
+  }
+
+  /** Puts the node's name before a reason that is shown on its own. */
+  public static Reason named(NodeName node, Reason reason) {
+    return new Reason(reason.cause(), node + ": " + reason.text());
+  }
+
+  /** The node is closed because of its owner. */
+  public static Reason closed(String detail) {
+    return new Reason(Cause.NODE_CLOSED, CLOSED.text() + ": " + detail);
+  }
+
+  /** The home's circuit breaker for the node is open. */
+  public static Reason failing(String failures) {
+    return new Reason(Cause.NODE_FAILING, "temporarily excluded: " + failures);
+  }
+
+  /** The job names the nodes on which it may run. */
+  public static Reason restrictedTo(List<NodeName> nodes) {
+    String names = nodes.stream().map(NodeName::value).collect(Collectors.joining(", "));
+    return new Reason(Cause.NODE_EXCLUDED, "the job runs only on " + names);
+  }
+
+  /** A rule between partner clusters keeps the job off the node. */
+  public static Reason forbidden(String rule) {
+    return new Reason(Cause.NODE_EXCLUDED, rule);
+  }
+
+  /** The node can neither see nor mount the submitter's directory. */
+  public static Reason noDirectory(String detail) {
+    return new Reason(Cause.NO_DIRECTORY, detail);
+  }
+
+  /** The node's CPU or libraries cannot restore the task's checkpoint. */
+  public static Reason incompatible(String difference) {
+    return new Reason(Cause.NODE_UNSUITABLE, difference);
+  }
+
+  /** The job requires a label that the node does not have. */
+  public static Reason missingLabel(String label) {
+    return new Reason(Cause.NODE_UNSUITABLE, "lacks the label " + label);
+  }
+
+  /** The job needs more of a resource than the node has in total. */
+  public static Reason tooSmall(String resource, double needed, double total) {
+    return new Reason(Cause.NODE_UNSUITABLE, shortage(resource, needed, total));
+  }
+
+  /** The job needs more of a resource than is free on the node. */
+  public static Reason notFree(String resource, double needed, double free) {
+    return new Reason(Cause.NODE_BUSY, shortage(resource, needed, free) + " free");
+  }
+
+  private static String shortage(String resource, double needed, double available) {
+    String plural = needed == 1 ? "" : "s";
+    String what =
+        switch (resource) {
+          case Resources.MEMORY_MB -> "MiB of memory";
+          case Resources.CORES -> "core" + plural;
+          case "gpu" -> "GPU" + plural;
+          default -> resource;
+        };
+    String unit = resource.equals(Resources.MEMORY_MB) ? " MiB" : "";
+    String has = available <= 0 ? "none" : number(available) + unit;
+    return "needs " + number(needed) + " " + what + "; the node has " + has;
+  }
+
+  private static String number(double amount) {
+    return amount == Math.rint(amount) ? Long.toString((long) amount) : Double.toString(amount);
+  }
+
+  /** All of the node's slots are taken. */
+  public static Reason noFreeSlot(int slots) {
+    return new Reason(
+        Cause.NODE_BUSY,
+        slots == 1 ? "the only slot is in use" : "all " + slots + " slots are in use");
+  }
+
+  /**
+   * The node has reserved its capacity.
+   *
+   * @param job the job that asks, or null if it has not been submitted
+   */
+  public static Reason reserved(KeptRoom reservation, JobId job) {
+    String text;
+    if (!reservation.job().equals(job)) {
+      text = reservation.job() + ", which has waited " + duration(reservation.waitedMillis());
+    } else if (reservation.startsInMillis() == KeptRoom.UNKNOWN) {
+      text = "this job, which starts when enough running tasks have finished";
+    } else {
+      text = "this job, which starts within " + duration(reservation.startsInMillis());
+    }
+    return new Reason(Cause.NODE_RESERVED, "capacity is reserved for " + text);
+  }
+
+  private static String duration(long millis) {
+    long seconds = Math.max(1, Math.round(millis / 1000.0));
+    if (seconds < 120) {
+      return seconds + " s";
+    }
+    return seconds < 7_200
+        ? Math.round(seconds / 60.0) + " min"
+        : Math.round(seconds / 3600.0) + " h";
+  }
+}

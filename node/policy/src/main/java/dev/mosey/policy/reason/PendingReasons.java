@@ -1,0 +1,90 @@
+package dev.mosey.policy.reason;
+
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Reason;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Reasons why a task has not started. */
+public final class PendingReasons {
+  public static final Reason HELD = new Reason(Cause.HELD, "held until released");
+
+  public static final Reason FROZEN =
+      new Reason(Cause.FROZEN, "frozen manually; resume it with migrate continue");
+
+  public static final Reason MAY_HAVE_RUN =
+      new Reason(
+          Cause.FROM_BACKUP, "restored from a backup and may have run since; it may run only once");
+
+  public static final Reason MAY_STILL_RUN =
+      new Reason(Cause.FROM_BACKUP, "restored from a backup and may still be running on a host");
+
+  private PendingReasons() {}
+
+  /** These hosts died, in this order, while the task ran on them. */
+  public static Reason hostsDied(List<NodeName> hosts) {
+    String count = hosts.size() == 1 ? "1 node" : hosts.size() + " nodes";
+    String names = hosts.stream().map(NodeName::value).collect(Collectors.joining(", "));
+    return new Reason(Cause.HOSTS_DIED, count + " died while running this task: " + names);
+  }
+
+  /**
+   * The task is not placed again before this time.
+   *
+   * @param previous why the task was requeued
+   */
+  public static Reason retryDelay(String previous, long untilMillis) {
+    return new Reason(
+        Cause.RETRY_DELAY, previous + "; next attempt at " + Instant.ofEpochMilli(untilMillis));
+  }
+
+  /** The job was submitted with a begin time. */
+  public static Reason beginTime(long epochMillis) {
+    return new Reason(Cause.BEGIN_TIME, "scheduled for " + Instant.ofEpochMilli(epochMillis));
+  }
+
+  /** This dependency has not finished. */
+  public static Reason dependency(JobId job) {
+    return new Reason(Cause.DEPENDENCY, "waiting for " + job);
+  }
+
+  /** The array limits how many of its tasks run at once. */
+  public static Reason arrayLimit(int running, int limit) {
+    return new Reason(
+        Cause.ARRAY_LIMIT, "array limit reached: " + running + " of " + limit + " tasks running");
+  }
+
+  /** The task would exceed a limit of its user; the argument names the limit. */
+  public static Reason userLimit(String limit) {
+    return new Reason(Cause.USER_LIMIT, limit);
+  }
+
+  /**
+   * The task waits for its turn.
+   *
+   * @param ahead the number of jobs before it
+   * @param refusals the nodes that have refused it
+   */
+  public static Reason queued(int ahead, Map<NodeName, Reason> refusals) {
+    Reason position =
+        new Reason(
+            Cause.QUEUED,
+            switch (ahead) {
+              case 0 -> "next in the queue";
+              case 1 -> "1 job ahead in the queue";
+              default -> ahead + " jobs ahead in the queue";
+            });
+    return refusals.isEmpty()
+        ? position
+        : position.withRemark(
+            new TreeMap<>(refusals)
+                .entrySet().stream()
+                    .map(refusal -> refusal.getKey() + " (" + refusal.getValue().text() + ")")
+                    .collect(Collectors.joining(", ", "cannot run on ", "")));
+  }
+}

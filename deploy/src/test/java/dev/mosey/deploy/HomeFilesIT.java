@@ -293,7 +293,7 @@ class HomeFilesIT {
     assertThat(mosey.run("mosq", "logs", alone).line()).isEqualTo("1 1 1 1 1 1");
     assertThat(mosey.run("mosq", "show", alone).out()).contains("resumed from its checkpoint");
     assertThat(mosey.json("mosq", "show", alone).path("note").asText())
-        .contains("later changes to the exported files were rolled back");
+        .contains("later changes to the exported files were rolled back, unless beta shares");
     assertThat(file("both")).hasContent("start\nmine\nother\nstart\nmine\n");
     assertThat(mosey.run("mosq", "show", accompanied).out().replaceAll("\\s+", " "))
         .contains(

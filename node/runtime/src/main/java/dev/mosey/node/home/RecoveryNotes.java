@@ -81,9 +81,9 @@ final class RecoveryNotes {
         || origin.sharedWith().contains(host)) {
       return "changes to files after that time may have been applied twice";
     }
-    return origin.sharedWith().isEmpty()
-        ? "later changes to the exported files were rolled back"
-        : "later changes to files were rolled back, unless " + host + " shares the directory";
+    return "later changes to the exported files were rolled back, unless "
+        + host
+        + " shares the directory";
   }
 
   private static String failure(Report.CheckpointFailure failure) {

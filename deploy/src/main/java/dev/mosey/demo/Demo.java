@@ -32,6 +32,7 @@ import java.util.stream.Stream;
  */
 public final class Demo {
   private static final int BOARDS = 2;
+  private static final int ROUNDS_MAX = 8;
 
   /** It ends on the node that will be lost. */
   private static final List<String> WAY = List.of("beta", "gamma");
@@ -165,7 +166,24 @@ public final class Demo {
     return shell.json("mosq", "show", id).path("host").asText();
   }
 
+  /**
+   * Runs boards until the balancer has migrated one. On a machine that is busy with other work, the
+   * boards can finish before a migration pays off.
+   */
   private String spread() throws InterruptedException {
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+      String id = startBoards();
+      await("a board to move", () -> movesOf(id) > 0 || allEnded(id), this::running);
+      if (movesOf(id) > 0) {
+        say("a board has moved while it ran; " + running());
+        return id;
+      }
+      say(id + " finished before a migration paid off, because this machine is busy");
+    }
+    throw new DemoFailure("the balancer migrated no board in " + ROUNDS_MAX + " rounds");
+  }
+
+  private String startBoards() throws InterruptedException {
     shell.run("mosctl", "block", "beta");
     Path examples =
         Path.of(System.getProperty("mosey.home"), "share", "examples", "mosey-examples.jar");
@@ -201,8 +219,6 @@ public final class Demo {
             + DemoWork.QUEENS
             + " queens began on alpha; now beta takes guests");
     shell.run("mosctl", "noblock", "beta");
-    await("a board to move", () -> movesOf(id) > 0, this::running);
-    say("a board has moved while it ran; the boards are on " + DemoTables.words(runningBy(id)));
     return id;
   }
 
@@ -338,13 +354,8 @@ public final class Demo {
     return running;
   }
 
-  /** Moves of a job's tasks that still run. */
   private int movesOf(String id) {
-    int moves = 0;
-    for (JsonNode process : shell.json("mosps").path("items")) {
-      moves += process.path("job").asText().equals(id) ? process.path("moves").size() : 0;
-    }
-    return moves;
+    return elements(List.of(id)).stream().mapToInt(task -> task.path("moves").size()).sum();
   }
 
   private String state(String id) {

@@ -427,9 +427,9 @@ class ClientsIT {
                 + snakemake(folder)
                 + "$run slow.1 slow.2 & until [ -e begun.1 ] && [ -e begun.2 ] &&"
                 + " [ $(cat .snakemake/log/*.log | grep -c 'with external jobid') = 2 ];"
-                + " do sleep 0.1; done;"
-                + " kill -INT -- -$!; wait $!");
-    assertThat(said.status()).isEqualTo(1);
+                + " do sleep 0.1; [ $SECONDS -lt 120 ] || { mosq list; mosq why; exit 9; } >&2;"
+                + " done; echo interrupting >&2; kill -INT -- -$!; wait $!");
+    assertThat(said.status()).as(said.err()).isEqualTo(1);
     assertThat(said.err()).doesNotContain("Traceback").doesNotContain("failed.");
     mosey.await(
         "both jobs to be cancelled",

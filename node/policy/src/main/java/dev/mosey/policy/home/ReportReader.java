@@ -33,7 +33,7 @@ import java.util.Set;
  */
 final class ReportReader {
   /** So often a task may end instead of saving itself. */
-  static final int UNSAVED_MOST = 8;
+  static final int UNSAVED_MAX = 8;
 
   private final Books books;
   private final HomeLinks links;
@@ -282,7 +282,7 @@ final class ReportReader {
    */
   private int tries(JobSpec spec, Exit exit) {
     boolean elsewhere = Verdict.of(exit) == Verdict.UNLUCKY && spec.restartsWhenLost();
-    int least = exit.cause() == Cause.NOT_SAVED ? UNSAVED_MOST : books.limits().poisonAfter() - 1;
+    int least = exit.cause() == Cause.NOT_SAVED ? UNSAVED_MAX : books.limits().poisonAfter() - 1;
     return elsewhere ? Math.max(spec.retries(), least) : spec.retries();
   }
 

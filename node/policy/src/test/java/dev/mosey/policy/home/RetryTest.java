@@ -235,7 +235,7 @@ class RetryTest {
     home.run(new BooksCommand.ImageKept(HomeMachineFixture.id(number), 1, image));
     endsAt(BETA, number, Exit.code(0).because(Exit.NOT_SAVED));
     assertThat(home.element(number, 0).image()).isEqualTo(image);
-    for (int i = 0; i < ReportReader.UNSAVED_MOST; i++) {
+    for (int i = 0; i < ReportReader.UNSAVED_MAX; i++) {
       home.millis += RULES.pauseMaxMillis() + RULES.elsewhereMillis();
       assertThat(head()).isNotNull();
       endsAt(GAMMA, number, Exit.code(0).because(Exit.NOT_SAVED));

@@ -178,7 +178,7 @@ public final class Demo {
         say("a board has moved while it ran; " + running());
         return id;
       }
-      say(id + " finished before a migration paid off, because this machine is busy");
+      say(id + " finished before a migration paid off, as can happen on a busy machine");
     }
     throw new DemoFailure("the balancer migrated no board in " + ROUNDS_MAX + " rounds");
   }

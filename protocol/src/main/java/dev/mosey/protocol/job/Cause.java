@@ -113,7 +113,7 @@ public enum Cause {
   NO_USER,
   /** The node's disk is full. */
   NO_SPACE,
-  /** The host accepted the task, but did not start it. */
+  /** The task was placed on a host, which did not start it. */
   NOT_STARTED,
 
   // Why a node cannot join its cluster.

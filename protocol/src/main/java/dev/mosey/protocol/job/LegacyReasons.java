@@ -5,8 +5,7 @@ import java.util.regex.Pattern;
 
 /**
  * Maps the sentences of versions without {@link Cause} to codes. They are in old journals and
- * history rows, and come from nodes that have not been upgraded. This is the only class that looks
- * at the wording of a reason. Rules are only ever added.
+ * history rows, and come from nodes that have not been upgraded. Rules are only ever added.
  */
 final class LegacyReasons {
   private record Rule(Cause cause, Pattern pattern) {}

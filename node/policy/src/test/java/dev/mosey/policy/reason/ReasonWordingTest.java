@@ -168,8 +168,8 @@ class ReasonWordingTest {
   }
 
   private static List<?> samples(Parameter parameter) {
-    List<?> placeholder = List.of("<" + parameter.getName() + ">");
+    List<?> sampleText = List.of("<" + parameter.getName() + ">");
     return SAMPLES.getOrDefault(
-        parameter.getName(), SAMPLES.getOrDefault(parameter.getType(), placeholder));
+        parameter.getName(), SAMPLES.getOrDefault(parameter.getType(), sampleText));
   }
 }

@@ -16,6 +16,9 @@ public final class Command<R> {
   private final String name;
   private final String summary;
   private List<String> aliases = List.of();
+  private List<String> hiddenAliases = List.of();
+  private List<Group<Option>> optionGroups = List.of();
+  private List<Group<Command<R>>> verbGroups = List.of();
   private List<String> details = List.of();
   private List<Operand> operands = List.of();
   private List<Option> options = List.of();
@@ -42,6 +45,9 @@ public final class Command<R> {
   private Command<R> with(Consumer<Command<R>> change) {
     Command<R> copy = new Command<>(name, summary);
     copy.aliases = aliases;
+    copy.hiddenAliases = hiddenAliases;
+    copy.optionGroups = optionGroups;
+    copy.verbGroups = verbGroups;
     copy.details = details;
     copy.operands = operands;
     copy.options = options;
@@ -61,6 +67,42 @@ public final class Command<R> {
   /** With other names. */
   public Command<R> alias(String... others) {
     return with(copy -> copy.aliases = List.of(others));
+  }
+
+  /** Adds names that keep working but are not advertised in help or suggested for a typo. */
+  public Command<R> hiddenAlias(String... others) {
+    return with(copy -> copy.hiddenAliases = List.of(others));
+  }
+
+  /** Adds options that help and the manual page list under their own heading. */
+  public Command<R> optionGroup(String title, Option... members) {
+    List<Group<Option>> all = new ArrayList<>(optionGroups);
+    all.add(new Group<>(title, List.of(members)));
+    return options(members).with(copy -> copy.optionGroups = List.copyOf(all));
+  }
+
+  /** Adds subcommands that help lists under their own heading. */
+  public Command<R> verbGroup(String title, List<Command<R>> members) {
+    List<Group<Command<R>>> groups = new ArrayList<>(verbGroups);
+    groups.add(new Group<>(title, members));
+    List<Command<R>> all = new ArrayList<>(verbs);
+    all.addAll(members);
+    return verbs(all).with(copy -> copy.verbGroups = List.copyOf(groups));
+  }
+
+  /** Returns the options that were added with {@link #optionGroup}. */
+  public List<Group<Option>> optionGroups() {
+    return optionGroups;
+  }
+
+  /** Returns the subcommands that were added with {@link #verbGroup}. */
+  public List<Group<Command<R>>> verbGroups() {
+    return verbGroups;
+  }
+
+  /** Returns the names that were added with {@link #hiddenAlias}. */
+  public List<String> hiddenAliases() {
+    return hiddenAliases;
   }
 
   /** With paragraphs for help and manual page. */
@@ -218,6 +260,6 @@ public final class Command<R> {
 
   /** Whether a typed word names it. */
   public boolean isCalled(String word) {
-    return name.equals(word) || aliases.contains(word);
+    return name.equals(word) || aliases.contains(word) || hiddenAliases.contains(word);
   }
 }

@@ -9,15 +9,15 @@ public final class Common {
       Option.value(
           "--node",
           "URL",
-          "Node to talk to, several by comma (default: $MOSEY_NODE, else your own running node,"
-              + " else http://127.0.0.1:7626).");
+          "Connect to this node, or try a comma-separated list in order (default: $MOSEY_NODE, then"
+              + " your own running node, then http://127.0.0.1:7626).");
 
   /** Where the cluster's key is. */
   public static final Option KEY_DIR =
       Option.value(
               "--key-dir",
               "DIR",
-              "Where the cluster's key is (default: $MOSEY_KEY_DIR, else"
+              "Read the cluster key from DIR (default: $MOSEY_KEY_DIR, then"
                   + " ${XDG_CONFIG_HOME:-~/.config}/mosey).")
           .of(Values.DIRECTORY);
 
@@ -26,11 +26,12 @@ public final class Common {
       Option.value(
               "-o, --output",
               "MODE",
-              "table, wide, json or quiet (default: $MOSEY_FORMAT, else table).")
+              "Set the output format: table, wide, json or quiet (default: $MOSEY_FORMAT, then"
+                  + " table).")
           .of(Values.words("table", "wide", "json", "quiet"));
 
   /** JSON. */
-  public static final Option JSON = Option.flag("--json", "Short for -o json.");
+  public static final Option JSON = Option.flag("--json", "Print JSON; same as -o json.");
 
   /** Help. */
   public static final Option HELP = Option.flag("-h, --help", "Show this help.");

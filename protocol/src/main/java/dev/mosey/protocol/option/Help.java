@@ -6,11 +6,15 @@ import java.util.List;
 public final class Help {
   /** The exit statuses of a command that names no others. */
   public static final List<String> USUAL_EXITS =
-      List.of("0:done", "1:refused or not found", "2:wrong usage", "3:no node could be reached");
+      List.of(
+          "0:success", "1:request refused or not found", "2:usage error", "3:no node is reachable");
 
   private static final int INDENT = 2;
   private static final int COLUMN = 28;
   private static final int WIDTH_MOST = 100;
+
+  /** Longer lists of examples are split, so that the first options stay on the first screen. */
+  private static final int OPENING_EXAMPLES_MAX = 5;
 
   private final StringBuilder text = new StringBuilder();
   private final int width;
@@ -49,7 +53,9 @@ public final class Help {
   public static String synopsis(Command<?> tool, Command<?> command) {
     StringBuilder line = new StringBuilder(tool.name());
     if (command.name().equals(tool.name()) && !tool.verbs().isEmpty()) {
-      return line + (tool.action() == null ? " VERB" : " [VERB]") + " [OPTION...] [ARGUMENT...]";
+      return line
+          + (tool.action() == null ? " SUBCOMMAND" : " [SUBCOMMAND]")
+          + " [OPTION...] [ARGUMENT...]";
     }
     if (!command.name().equals(tool.name())) {
       line.append(' ').append(command.name());
@@ -65,34 +71,53 @@ public final class Help {
     paragraph("usage: " + synopsis(tool, command), 0);
     text.append('\n');
     paragraph(command.summary() + (command.summary().endsWith(".") ? "" : "."), 0);
-    for (String detail : command.details()) {
-      text.append('\n');
-      paragraph(detail, 0);
-    }
     if (!command.aliases().isEmpty()) {
-      text.append('\n');
-      paragraph("Also called: " + String.join(", ", command.aliases()) + ".", 0);
+      paragraph("Aliases: " + String.join(", ", command.aliases()) + ".", 0);
     }
-    if (!command.verbs().isEmpty()) {
-      heading("Verbs");
-      for (Command<?> verb : command.verbs()) {
-        item(String.join(", ", verb.names()), verb.summary());
-      }
-    }
+    List<String> examples = command.examples();
+    int opening =
+        examples.size() > OPENING_EXAMPLES_MAX ? OPENING_EXAMPLES_MAX - 1 : examples.size();
+    examples("Examples", examples.subList(0, opening));
+    subcommands(command);
+    command.optionGroups().forEach(group -> options(group.title(), group.members()));
     if (!command.operands().isEmpty()) {
       heading("Arguments");
       command.operands().forEach(operand -> item(operand.label(), operand.help()));
     }
-    options("Options", command.options());
-    options("Options of all tools", tool.common(command));
+    options("Options", Group.ungrouped(command.options(), command.optionGroups()));
+    details(command.details());
+    options("Global options", tool.common(command));
     heading("Exit status");
     for (String exit : command.exits().isEmpty() ? USUAL_EXITS : command.exits()) {
       int colon = exit.indexOf(':');
       item(exit.substring(0, colon), exit.substring(colon + 1));
     }
-    if (!command.examples().isEmpty()) {
-      heading("Examples");
-      command.examples().forEach(line -> text.append("  ").append(line).append('\n'));
+    examples("More examples", examples.subList(opening, examples.size()));
+  }
+
+  private void examples(String title, List<String> lines) {
+    if (!lines.isEmpty()) {
+      heading(title);
+      lines.forEach(line -> text.append("  ").append(line).append('\n'));
+    }
+  }
+
+  private void details(List<String> paragraphs) {
+    for (int i = 0; i < paragraphs.size(); i++) {
+      text.append(i == 0 ? "\nDescription:\n" : "\n");
+      paragraph(paragraphs.get(i), INDENT);
+    }
+  }
+
+  private <R> void subcommands(Command<R> command) {
+    command.verbGroups().forEach(group -> subcommands(group.title(), group.members()));
+    subcommands("Subcommands", Group.ungrouped(command.verbs(), command.verbGroups()));
+  }
+
+  private <R> void subcommands(String title, List<Command<R>> verbs) {
+    if (!verbs.isEmpty()) {
+      heading(title);
+      verbs.forEach(verb -> item(String.join(", ", verb.names()), verb.summary()));
     }
   }
 

@@ -57,13 +57,12 @@ public record Parsed<R>(
       // said below
     }
     throw Failure.usage(
-        option.name()
-            + " must be a number from "
-            + least
-            + (most == Long.MAX_VALUE ? "" : " to " + most)
-            + ", was '"
+        "invalid value '"
             + text
-            + "'",
+            + "' for "
+            + option.name()
+            + ": expected an integer "
+            + (most == Long.MAX_VALUE ? "of at least " + least : "from " + least + " to " + most),
         null);
   }
 

@@ -68,9 +68,13 @@ public final class Parser<R> {
 
   private void take(String word) {
     if (command.name().equals(tool.name()) && !tool.verbs().isEmpty() && operands.isEmpty()) {
+      if (word.equals("help") && tool.verbs().stream().noneMatch(verb -> verb.isCalled(word))) {
+        put(Common.HELP, "");
+        return;
+      }
       command = verb(word);
       // What stood before the verb was read as the tool's own.
-      values.keySet().forEach(given -> option(given.name()));
+      values.keySet().forEach(given -> option(given.name(), given.name()));
     } else {
       operands.add(word);
     }
@@ -87,9 +91,9 @@ public final class Parser<R> {
     String near = Nearest.to(word, names);
     String meant = near == null ? setting(word) : near;
     throw Failure.usage(
-        "there is no verb '" + word + "'",
+        "unknown subcommand '" + word + "'",
         meant == null
-            ? tool.name() + " --help lists the verbs"
+            ? "run '" + tool.name() + " --help' to list the subcommands"
             : "did you mean " + tool.name() + " " + meant + "?");
   }
 
@@ -105,10 +109,10 @@ public final class Parser<R> {
   private void longOption(String word) {
     int equals = word.indexOf('=');
     String name = equals < 0 ? word : word.substring(0, equals);
-    Option option = option(name);
+    Option option = option(name, word);
     if (option.isFlag()) {
       if (equals >= 0) {
-        throw Failure.usage(name + " takes no value", null);
+        throw Failure.usage(name + " does not take a value", null);
       }
       put(option, "");
     } else {
@@ -118,7 +122,7 @@ public final class Parser<R> {
 
   private void shortOptions(String word) {
     for (int i = 1; i < word.length(); i++) {
-      Option option = option("-" + word.charAt(i));
+      Option option = option("-" + word.charAt(i), word);
       if (option.isFlag()) {
         put(option, "");
       } else {
@@ -136,7 +140,7 @@ public final class Parser<R> {
       return "";
     }
     if (next == words.size()) {
-      throw Failure.usage(option.name() + " needs a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
     return given(option, words.get(next++));
   }
@@ -144,7 +148,7 @@ public final class Parser<R> {
   /** An empty word is most often a variable that was not set: no option means anything by it. */
   private String given(Option option, String value) {
     if (value.isEmpty() && !tool.isLenient()) {
-      throw Failure.usage(option.name() + " needs a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
     return value;
   }
@@ -152,12 +156,12 @@ public final class Parser<R> {
   private void put(Option option, String value) {
     List<String> all = values.computeIfAbsent(option, any -> new ArrayList<>());
     if (!all.isEmpty() && !option.repeats() && !option.isFlag() && !tool.isLenient()) {
-      throw Failure.usage(option.name() + " was given twice", null);
+      throw Failure.usage(option.name() + " was given more than once", null);
     }
     all.add(value);
   }
 
-  private Option option(String name) {
+  private Option option(String name, String word) {
     List<String> names = new ArrayList<>();
     for (List<Option> options : List.of(command.options(), tool.common())) {
       for (Option option : options) {
@@ -171,30 +175,34 @@ public final class Parser<R> {
     String typed =
         tool.name().equals(command.name()) ? tool.name() : tool.name() + " " + command.name();
     throw Failure.usage(
-        typed + " has no option " + name,
-        near == null ? typed + " --help lists the options" : "did you mean " + near + "?");
+        "unknown option "
+            + name
+            + (name.equals(word) || word.startsWith("--") ? "" : " in '" + word + "'"),
+        near == null
+            ? "run '" + typed + " --help' to list the options"
+            : "did you mean " + near + "?");
   }
 
   private void check(Parsed<R> parsed) {
     if (command.action() == null && !command.verbs().isEmpty()) {
       throw Failure.usage(
-          "which verb? one of "
+          "missing subcommand: expected one of "
               + String.join(", ", tool.verbs().stream().map(Command::name).toList()),
-          tool.name() + " --help explains them");
+          "run '" + tool.name() + " --help' for details");
     }
     int least = 0;
     long most = 0;
     for (Operand operand : command.operands()) {
       if (operands.size() < least + operand.least()) {
         throw Failure.usage(
-            operand.label() + " is missing", "usage: " + Help.synopsis(tool, command));
+            "missing argument " + operand.label(), "usage: " + Help.synopsis(tool, command));
       }
       least += operand.least();
       most += operand.most();
     }
     if (operands.size() > most) {
       throw Failure.usage(
-          "'" + operands.get((int) most) + "' is too much",
+          "unexpected argument '" + operands.get((int) most) + "'",
           "usage: " + Help.synopsis(tool, command));
     }
     for (Map.Entry<Option, List<String>> each : parsed.values().entrySet()) {

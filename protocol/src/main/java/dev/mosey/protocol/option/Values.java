@@ -70,7 +70,12 @@ public record Values(Kind kind, List<String> words) {
   public void check(String what, String word) {
     if (!words.contains(word)) {
       throw Failure.usage(
-          what + " must be one of " + String.join(", ", words) + ", was '" + word + "'",
+          "invalid value '"
+              + word
+              + "' for "
+              + what
+              + ": expected one of "
+              + String.join(", ", words),
           Nearest.hint(word, words));
     }
   }

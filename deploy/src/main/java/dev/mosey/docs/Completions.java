@@ -91,7 +91,13 @@ final class Completions {
 
   /** A command and, for a tool with verbs, the pattern of the words that name it. */
   private static String pattern(Command<?> verb) {
-    return String.join("|", verb.names());
+    return String.join("|", acceptedNames(verb));
+  }
+
+  private static List<String> acceptedNames(Command<?> verb) {
+    List<String> names = new ArrayList<>(verb.names());
+    names.addAll(verb.hiddenAliases());
+    return names;
   }
 
   private static String words(List<Option> options) {
@@ -318,7 +324,7 @@ final class Completions {
     for (Command<?> verb : tool.verbs()) {
       s.append("complete -c ").append(tool.name()).append(" -n __fish_use_subcommand -a ");
       s.append(verb.name()).append(" -d ").append(fishText(verb.summary())).append('\n');
-      String when = "__fish_seen_subcommand_from " + String.join(" ", verb.names());
+      String when = "__fish_seen_subcommand_from " + String.join(" ", acceptedNames(verb));
       verb.options().forEach(option -> fishOption(s, option, " -n '" + when + "'"));
       fishOperands(s, verb, when, 1);
     }

@@ -32,6 +32,20 @@ public final class GenerateDocs {
     for (Command<?> program : programs()) {
       write(directory, program);
     }
+    // man searches next to each PATH entry, so these pages never hide those of a real Slurm.
+    for (Command<?> program : slurmPrograms()) {
+      put(directory.resolve("slurm/man/man1/" + program.name() + ".1"), ManualPage.of(program));
+    }
+  }
+
+  /** Returns the Slurm-compatible commands in {@code share/slurm/bin}. */
+  static List<Command<?>> slurmPrograms() {
+    List<Command<?>> programs = new ArrayList<>();
+    for (String name : List.of("sbatch", "squeue", "scancel", "sacct", "scontrol", "sinfo")) {
+      programs.add(Tools.find(name));
+    }
+    programs.add(SrunManual.command());
+    return programs;
   }
 
   /** Whatever can be typed. */

@@ -2,6 +2,7 @@ package dev.mosey.docs;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
+import dev.mosey.protocol.option.Group;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Option;
 import java.util.List;
@@ -37,13 +38,15 @@ final class ManualPage {
       line(".SH OPTIONS");
     }
     arguments(tool);
-    options(tool.options());
+    ownOptions(tool);
     if (!tool.verbs().isEmpty()) {
-      line(".SH VERBS");
+      line(".SH SUBCOMMANDS");
       tool.verbs().forEach(this::verb);
     }
-    line(".SH OPTIONS OF ALL TOOLS");
-    options(tool.common(tool));
+    if (!tool.common().isEmpty()) {
+      line(".SH GLOBAL OPTIONS");
+      options(tool.common(tool));
+    }
     line(".SH EXIT STATUS");
     exits(tool);
     if (tool.common().contains(Common.NODE)) {
@@ -79,6 +82,15 @@ final class ManualPage {
     command.operands().forEach(operand -> item(operand.label(), operand.help()));
   }
 
+  private void ownOptions(Command<?> command) {
+    options(Group.ungrouped(command.options(), command.optionGroups()));
+    for (Group<Option> group : command.optionGroups()) {
+      line(".PP");
+      line(text(group.title()) + ":");
+      options(group.members());
+    }
+  }
+
   private void options(List<Option> options) {
     options.forEach(this::option);
   }
@@ -91,9 +103,12 @@ final class ManualPage {
     String also = verb.aliases().isEmpty() ? "" : ", " + String.join(", ", verb.aliases());
     line(".SS " + text(verb.name() + also));
     line(text(verb.summary()) + ".");
+    if (!verb.hiddenAliases().isEmpty()) {
+      line("MOSIX name: " + text(String.join(", ", verb.hiddenAliases())) + ".");
+    }
     paragraphs(verb);
     arguments(verb);
-    options(verb.options());
+    ownOptions(verb);
     if (!verb.exits().isEmpty()) {
       line(".PP");
       line("Exit status:");
@@ -111,13 +126,15 @@ final class ManualPage {
 
   private void environment() {
     line(".SH ENVIRONMENT");
-    item("MOSEY_NODE", "Which node to talk to; several by comma, the next one is tried.");
-    item("MOSEY_KEY_DIR", "Where the cluster's key is.");
-    item("MOSEY_TOKEN", "The token, instead of the key directory's.");
-    item("MOSEY_FORMAT", "table, wide, json or quiet.");
-    item("MOSEY_TIMEOUT", "Seconds that an answer may take (30).");
-    item("NO_COLOR", "No colours.");
-    item("COLUMNS", "Width of tables on a terminal (80); in a pipe each row is one line.");
+    item("MOSEY_NODE", "The node to connect to, or a comma-separated list to try in order.");
+    item("MOSEY_KEY_DIR", "The directory that holds the cluster key.");
+    item("MOSEY_TOKEN", "The access token to use instead of the one in the key directory.");
+    item("MOSEY_FORMAT", "The output format: table, wide, json or quiet.");
+    item("MOSEY_TIMEOUT", "The timeout for a request, in seconds (default: 30).");
+    item("NO_COLOR", "Disables colored output.");
+    item(
+        "COLUMNS",
+        "The width of tables on a terminal (default: 80). In a pipe, each row is one line.");
   }
 
   private void examples(Command<?> command) {

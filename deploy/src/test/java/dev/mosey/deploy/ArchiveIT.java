@@ -106,6 +106,9 @@ class ArchiveIT {
     assertThat(programs).contains("mosq", "mosmigrate", "mosd");
     assertThat(names(original.resolve("share/man/man1")))
         .containsExactlyElementsOf(programs.stream().map(name -> name + ".1").toList());
+    assertThat(names(original.resolve("share/slurm/man/man1")))
+        .containsExactlyElementsOf(
+            names(original.resolve("share/slurm/bin")).stream().map(name -> name + ".1").toList());
     Path completions = original.resolve("share/completions");
     assertThat(names(completions.resolve("bash"))).containsExactlyElementsOf(programs);
     assertThat(names(completions.resolve("zsh")))

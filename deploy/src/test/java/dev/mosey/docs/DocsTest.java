@@ -39,6 +39,7 @@ class DocsTest {
       mosq signal TE -> mosq signal TERM
       mosq signal TERM be -> mosq signal TERM beta.3
       mosq signal -9 alpha.17 be -> mosq signal -9 alpha.17 beta.3
+      mosq priority 10 alp -> mosq priority 10 alpha.17
       mosq cngpri 10 alp -> mosq cngpri 10 alpha.17
       mosctl setspeed 1.5 ga -> mosctl setspeed 1.5 gamma
       mosctl drain alpha ga -> mosctl drain alpha gamma
@@ -101,6 +102,21 @@ class DocsTest {
       Path page = directory.resolve("man/man1/" + tool.name() + ".1");
       String checked = "man --warnings -E UTF-8 -l -Tutf8 -Z " + page + " 2>&1 >/dev/null";
       assertThat(run("bash", "-c", checked)).as(tool.name()).isEmpty();
+    }
+  }
+
+  @Test
+  void manFindsTheSlurmPagesOnceTheSlurmCommandsAreOnThePath() throws Exception {
+    assumeTrue(isInstalled("man") && isInstalled("groff"), "man is not installed");
+    Path bin = Files.createDirectories(directory.resolve("slurm/bin"));
+    String man = "unset MANPATH; PATH=" + bin + ":$PATH man ";
+    for (Command<?> tool : GenerateDocs.slurmPrograms()) {
+      String page = "man1/" + tool.name() + ".1";
+      assertThat(directory.resolve("man/" + page)).doesNotExist();
+      assertThat(run("bash", "-c", man + "-w " + tool.name()).strip())
+          .isEqualTo(directory.resolve("slurm/man/" + page).toString());
+      String warnings = man + "--warnings -E UTF-8 -Tutf8 -Z " + tool.name() + " 2>&1 >/dev/null";
+      assertThat(run("bash", "-c", warnings)).as(tool.name()).isEmpty();
     }
   }
 

@@ -110,6 +110,8 @@ class JsonIT {
       types("mosq " + each);
     }
     types("mosq");
+    types("mosq status");
+    types("mosq status alpha.1");
     types("mosq list --elements alpha.2");
     types("mosq show alpha.1");
     types("mosq show alpha.1-3");
@@ -117,7 +119,8 @@ class JsonIT {
     types("mosq logs alpha.2.1");
     types("mosq why alpha.1");
     types("mosq why alpha.3 beta");
-    for (String each : "cngpri_7 advance retard release hold run retry".split(" ")) {
+    for (String each :
+        "priority_8 top bottom cngpri_7 advance retard release hold run retry".split(" ")) {
       types("mosq " + each.replace('_', ' ') + " alpha.1");
     }
     types("mosq signal CONT alpha.3");

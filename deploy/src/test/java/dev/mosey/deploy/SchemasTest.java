@@ -127,7 +127,10 @@ class SchemasTest {
       if (tool.action() != null || tool.verbs().isEmpty()) {
         commands.add(tool.name());
       }
-      tool.verbs().forEach(verb -> commands.add(tool.name() + " " + verb.name()));
+      for (Command<?> verb : tool.verbs()) {
+        commands.add(tool.name() + " " + verb.name());
+        verb.hiddenAliases().forEach(alias -> commands.add(tool.name() + " " + alias));
+      }
     }
     assertThat(schemas.index().keySet()).containsExactlyInAnyOrderElementsOf(commands);
     Set<String> without = new TreeSet<>();

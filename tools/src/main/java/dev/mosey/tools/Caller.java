@@ -104,8 +104,8 @@ public record Caller(
   public Path workingDirectory() {
     if (Files.notExists(directory)) {
       throw Failure.usage(
-          "the current directory is not found by its name '" + directory + "'",
-          "its name must be text in UTF-8; --cwd DIR names another");
+          "cannot find the current directory by its path '" + directory + "'",
+          "check that it exists and its path is valid UTF-8, or choose another with --cwd DIR");
     }
     return directory;
   }
@@ -161,7 +161,8 @@ public record Caller(
     Path path = Path.of(home == null ? System.getProperty("user.home") : home);
     if (!path.isAbsolute()) {
       throw Failure.refused(
-          "you have no home directory here", "set HOME, or XDG_STATE_HOME and XDG_CONFIG_HOME");
+          "cannot determine your home directory",
+          "set HOME, or XDG_STATE_HOME and XDG_CONFIG_HOME");
     }
     return path;
   }

@@ -35,9 +35,9 @@ public record GivenFile(Caller caller, String named) {
           ? caller.in().readAllBytes()
           : Files.readAllBytes(caller.file(named));
     } catch (NoSuchFileException missing) {
-      throw Failure.refused("there is no file '" + named + "'", null);
+      throw Failure.refused("no such file: '" + named + "'", null);
     } catch (IOException unreadable) {
-      throw Failure.refused("'" + named + "' can't be read: " + FileTrouble.why(unreadable), null);
+      throw Failure.refused("cannot read '" + named + "': " + FileTrouble.why(unreadable), null);
     }
   }
 
@@ -72,7 +72,7 @@ public record GivenFile(Caller caller, String named) {
   private List<String> lines(String ofZeros, byte[] saved, int before) {
     try {
       if (ofZeros != null && isOneNameWithLineEnds(saved)) {
-        throw Failure.refused(called() + ": it ends with a zero byte, which no text has", ofZeros);
+        throw Failure.refused(called() + ": not a text file: the last byte is NUL", ofZeros);
       }
       return SavedText.lines(saved);
     } catch (NotText unclear) {
@@ -94,9 +94,9 @@ public record GivenFile(Caller caller, String named) {
         readParts(in, end, reader);
       }
     } catch (NoSuchFileException missing) {
-      throw Failure.refused("there is no file '" + named + "'", null);
+      throw Failure.refused("no such file: '" + named + "'", null);
     } catch (IOException unreadable) {
-      throw Failure.refused("'" + named + "' can't be read: " + FileTrouble.why(unreadable), null);
+      throw Failure.refused("cannot read '" + named + "': " + FileTrouble.why(unreadable), null);
     }
   }
 

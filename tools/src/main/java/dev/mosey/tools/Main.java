@@ -40,7 +40,8 @@ public final class Main {
     PrintStream out = stream(FileDescriptor.out, BUFFER);
     PrintStream err = stream(FileDescriptor.err, 1 << 10);
     if (arguments.length == 0) {
-      err.println("mosey: the name of a tool is missing: " + String.join(", ", Tools.names()));
+      err.println(
+          "mosey: missing command name: expected one of " + String.join(", ", Tools.names()));
       err.flush();
       System.exit(Failure.USAGE);
     }
@@ -82,7 +83,7 @@ public final class Main {
       if (tool == null) {
         String near = Nearest.to(name, Tools.names());
         throw Failure.usage(
-            "there is no tool of this name", near == null ? null : "did you mean " + near + "?");
+            "not a Mosey command", near == null ? null : "did you mean " + near + "?");
       }
       return run(Parser.parse(tool, words), caller);
     } catch (Failure failure) {
@@ -90,14 +91,13 @@ public final class Main {
     } catch (InvalidPathException noName) {
       Failure failure =
           Failure.usage(
-              "'" + noName.getInput() + "' can't be the name of a file",
-              "names must be text in UTF-8, also those in your variables");
+              "invalid file name '" + noName.getInput() + "'",
+              "use valid UTF-8 in file names, including those in environment variables");
       return report(name, words, caller, failure);
     } catch (OutOfMemoryError tooMuch) {
       Failure failure =
           Failure.refused(
-              "this is more than fits into its memory",
-              "ask for less, as by --limit N, or cut a long list in two");
+              "out of memory", "request fewer rows with --limit N, or split a long input list");
       return report(name, words, caller, failure);
     } catch (RuntimeException fault) {
       if (caller.variable("MOSEY_DEBUG") != null) {
@@ -105,8 +105,8 @@ public final class Main {
       }
       Failure failure =
           Failure.refused(
-              "a fault of the tool itself: " + fault,
-              "MOSEY_DEBUG=1 shows where; please report it");
+              "internal error: " + fault,
+              "please report this bug; set MOSEY_DEBUG=1 for a stack trace");
       return report(name, words, caller, failure);
     } finally {
       caller.out().flush();

@@ -162,7 +162,7 @@ public final class Run implements AutoCloseable {
     notes.forEach(each -> note(local(each)));
     if (notes.isEmpty()) {
       page.texts("incomplete")
-          .forEach(home -> note(home + " does not answer: what is there is missing"));
+          .forEach(home -> note(home + " is unreachable: its jobs are not shown"));
     }
   }
 

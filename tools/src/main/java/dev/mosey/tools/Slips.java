@@ -42,7 +42,9 @@ public final class Slips {
     Path file = file(program);
     if (path ? file != null && Files.exists(file) : isOnPath(program)) {
       if (path && Files.isRegularFile(file) && !Files.isExecutable(file)) {
-        say("'" + program + "' is not executable", "chmod +x " + program + ", or --script");
+        say(
+            "'" + program + "' is not executable",
+            "run 'chmod +x " + program + "', or use --script");
       }
       return;
     }
@@ -50,22 +52,24 @@ public final class Slips {
         run.in().tool().name() + (run.in().tool().verbs().isEmpty() ? " " : " submit -- ");
     if (FOR_SHELL.matcher(program).find()) {
       throw Failure.usage(
-          "'" + program + "' is one word, and no program is called so",
-          "a shell reads it so: " + tool + "sh -c " + quoted(program));
+          "command not found: '" + program + "' was passed as a single word",
+          "run it with a shell: " + tool + "sh -c " + quoted(program));
     }
     if (isOnPath(program.strip().split("\\s+", 2)[0])) {
       throw Failure.usage(
-          "'" + program + "' is one word, and no program is called so",
-          "leave the quotes out: " + tool + program.strip());
+          "command not found: '" + program + "' was passed as a single word",
+          "remove the quotes: " + tool + program.strip());
     }
     if (VARIABLE.matcher(program).matches()) {
-      say("'" + program + "' is no program", "to set a variable: " + tool + "env " + line);
+      say("'" + program + "' is not a command", "to set a variable: " + tool + "env " + line);
     } else if (WORDS_OF_SHELLS.contains(program)) {
-      say("only shells know '" + program + "'", tool + "sh -c " + quoted(line));
+      say(
+          "'" + program + "' is a shell builtin or keyword",
+          "run it with a shell: " + tool + "sh -c " + quoted(line));
     } else if (!path && file != null && Files.isRegularFile(file)) {
       say(
-          "'" + program + "' is not on your PATH, and the file here is ./" + program,
-          "mosq submit --script " + program + " takes it along");
+          "'" + program + "' is not on your PATH; the file in this directory is ./" + program,
+          "use 'mosq submit --script " + program + "' to send the file with the job");
     }
   }
 

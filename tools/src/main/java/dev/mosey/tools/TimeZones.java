@@ -107,7 +107,7 @@ final class TimeZones {
     byte[] mark = new byte[MARK.length];
     in.get(mark).position(in.position() + 1 + RESERVED);
     if (!Arrays.equals(mark, MARK)) {
-      throw new IOException("not a file of a time zone");
+      throw new IOException("not a time zone file");
     }
     int flags = in.getInt() + in.getInt();
     int leaps = in.getInt();

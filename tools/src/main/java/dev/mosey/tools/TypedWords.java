@@ -26,7 +26,7 @@ public final class TypedWords {
    * The last words of this process's command line, whatever its locale.
    *
    * @param read the same as the JVM read them
-   * @throws Failure wrong usage: one is not text in UTF-8, as all is that nodes are told
+   * @throws Failure wrong usage: one is not valid UTF-8, as all is that nodes are told
    */
   static List<String> ofThisProcess(List<String> read) {
     if (!areDoubtful(read)) {
@@ -51,8 +51,8 @@ public final class TypedWords {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(typed)).toString();
     } catch (CharacterCodingException notText) {
       throw Failure.usage(
-          "'" + new String(typed, StandardCharsets.UTF_8) + "' is not text in UTF-8",
-          "nodes are told text only; rename a file of such a name");
+          "'" + new String(typed, StandardCharsets.UTF_8) + "' is not valid UTF-8",
+          "arguments must be UTF-8; if this is a file name, rename the file");
     }
   }
 }

@@ -64,7 +64,7 @@ class CallerTest {
       assertThat(seen.err())
           .isEqualTo(
               """
-              mosq: you have no home directory here
+              mosq: cannot determine your home directory
               hint: set HOME, or XDG_STATE_HOME and XDG_CONFIG_HOME
               """);
     } finally {
@@ -77,6 +77,6 @@ class CallerTest {
     Typist.Seen seen =
         new Typist(folder).without("MOSEY_TOKEN").with("HOME", "/caf\udce9").types("mosq");
     assertThat(seen.status()).isEqualTo(2);
-    assertThat(seen.err()).contains("can't be the name of a file\nhint: ");
+    assertThat(seen.err()).contains("invalid file name '", "'\nhint: ");
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TypedWordsTest {
   private static final String MAIN = "dev.mosey.tools.Main";
   private static final String HINT =
-      "hint: nodes are told text only; rename a file of such a name\n";
+      "hint: arguments must be UTF-8; if this is a file name, rename the file\n";
 
   @TempDir Path directory;
   private final FakeNode node = new FakeNode();
@@ -48,7 +48,7 @@ class TypedWordsTest {
   @Test
   void whatIsNoTextIsRefusedAndNotChanged() throws Exception {
     String word = "\"$(printf 'a\\351')\"";
-    String message = ": 'a\ufffd' is not text in UTF-8\n" + HINT;
+    String message = ": 'a\ufffd' is not valid UTF-8\n" + HINT;
     assertThat(types("C.UTF-8", "tool mosq submit -- echo " + word))
         .isEqualTo(new Seen(2, "", "mosq" + message));
     assertThat(types("C.UTF-8", "tool mosrun echo " + word))
@@ -73,7 +73,7 @@ class TypedWordsTest {
   void aDirectoryWhoseNameIsNoTextIsRefusedAtOnce(String typed, int status) throws Exception {
     Seen seen = types("C.UTF-8", "mkdir \"$(printf 'b\\351')\"; cd b*; tool " + typed);
     assertThat(seen.err())
-        .startsWith(typed.split(" ")[0] + ": the current directory is not found by its name '")
+        .startsWith(typed.split(" ")[0] + ": cannot find the current directory by its path '")
         .contains("b\ufffd'\nhint: ");
     assertThat(seen.status()).isEqualTo(status);
     assertThat(node.asked()).noneMatch(asked -> asked.line().contains("/jobs"));

@@ -79,7 +79,7 @@ class WrongInputTest extends ToolTestBase {
   void wordsThatCantBeTypedInATableAreUsageToo() {
     Seen nothing = typist.runs(List.of("mosq", "submit", "--", ""));
     assertThat(nothing.status()).isEqualTo(2);
-    assertThat(nothing.err()).startsWith("mosq: no command was given\nhint: ");
+    assertThat(nothing.err()).startsWith("mosq: no command given\nhint: ");
     assertThat(typist.runs(List.of("mosq", "submit", "-J", "a\nb", "true")))
         .isEqualTo(
             new Seen(2, "", "mosq: --name must be one line of at most 200 printable characters\n"));
@@ -99,7 +99,8 @@ class WrongInputTest extends ToolTestBase {
           .endsWith("\nhint: did you mean tune --set lease.never=600?\n");
     }
     assertThat(typist.types("tune shwo").err()).endsWith("did you mean tune show?\n");
-    assertThat(typist.types("tune nothing").err()).endsWith("tune --help lists the verbs\n");
+    assertThat(typist.types("tune nothing").err())
+        .endsWith("run 'tune --help' to list the subcommands\n");
   }
 
   @Test
@@ -111,16 +112,16 @@ class WrongInputTest extends ToolTestBase {
                 3,
                 "",
                 """
-                mosq: no node could be reached (http://127.0.0.1:1: nobody listens there)
-                hint: mosixd status shows your nodes on this machine
+                mosq: no node is reachable (http://127.0.0.1:1: connection refused)
+                hint: run 'mosixd status' to list your nodes on this machine
                 """));
     assertThat(typist.types("mosps --node http://127.0.0.1:1 --json"))
         .isEqualTo(
             new Seen(
                 3,
-                "{\"error\":{\"code\":\"unreached\",\"message\":\"no node could be reached"
-                    + " (http://127.0.0.1:1: nobody listens there)\",\"hint\":\"mosixd status shows"
-                    + " your nodes on this machine\"}}\n",
+                "{\"error\":{\"code\":\"unreached\",\"message\":\"no node is reachable"
+                    + " (http://127.0.0.1:1: connection refused)\",\"hint\":\"run 'mosixd status'"
+                    + " to list your nodes on this machine\"}}\n",
                 ""));
   }
 
@@ -143,7 +144,7 @@ class WrongInputTest extends ToolTestBase {
         .isEqualTo(
             "tune: the token in "
                 + keys.resolve("token")
-                + " is damaged\nhint: moskey join puts a good one there\n");
+                + " is corrupt\nhint: run 'moskey join' to replace it\n");
     assertThat(node.asked()).isEmpty();
   }
 
@@ -154,14 +155,17 @@ class WrongInputTest extends ToolTestBase {
         .isEqualTo(
             "tune: "
                 + node.url()
-                + " does not answer like a node of Mosey\n"
-                + "hint: is this address a node's?\n");
+                + ": not valid JSON\nhint: check that the address belongs to a Mosey node\n");
   }
 
   @Test
   void anOddFormatInTheEnvironmentIsNamed() {
     assertThat(typist.with("MOSEY_FORMAT", "xml").types("mosq list"))
         .isEqualTo(
-            new Seen(2, "", "mosq: MOSEY_FORMAT must be table, wide, json or quiet, was 'xml'\n"));
+            new Seen(
+                2,
+                "",
+                "mosq: invalid value 'xml' for MOSEY_FORMAT: expected table, wide, json or"
+                    + " quiet\n"));
   }
 }

@@ -28,7 +28,7 @@ public final class Absence {
     }
     if (!said) {
       before.run();
-      run.note(answer.failure().getMessage() + "; waiting for it");
+      run.note(answer.failure().getMessage() + "; waiting and retrying");
       said = true;
     }
     try {

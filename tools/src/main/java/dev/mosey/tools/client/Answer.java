@@ -70,13 +70,13 @@ public record Answer(Endpoint from, int status, Map<String, String> headers, byt
       problem = parsed();
     } catch (Failure notOurs) {
       return Failure.refused(
-          from + " answered " + status + ", which no node of Mosey says",
-          "is this address a node's?");
+          "unexpected response from " + from + " (HTTP " + status + ")",
+          "check that the address belongs to a Mosey node");
     }
     return new Failure(
         Failure.REFUSED,
         problem.text("code", "error"),
-        problem.text("title", from + " answered " + status),
+        problem.text("title", from + " returned HTTP " + status),
         problem.text("hint"));
   }
 
@@ -85,7 +85,8 @@ public record Answer(Endpoint from, int status, Map<String, String> headers, byt
       return JsonText.parse(new String(body, StandardCharsets.UTF_8));
     } catch (IllegalArgumentException malformed) {
       throw Failure.refused(
-          from + " does not answer like a node of Mosey", "is this address a node's?");
+          "unexpected response from " + from + ": not valid JSON",
+          "check that the address belongs to a Mosey node");
     }
   }
 }

@@ -115,7 +115,8 @@ public final class CallerKeys {
       return null;
     } catch (IOException unreadable) {
       throw Failure.refused(
-          "the cluster's token in " + file + " can't be read", "is the directory yours?");
+          "cannot read the cluster token in " + file,
+          "check the owner and permissions of the key directory");
     }
   }
 
@@ -123,7 +124,7 @@ public final class CallerKeys {
     String stripped = token.strip();
     if (stripped.isEmpty() || stripped.chars().anyMatch(c -> c <= ' ' || c > '~')) {
       throw Failure.refused(
-          "the token in " + where + " is damaged", "moskey join puts a good one there");
+          "the token in " + where + " is corrupt", "run 'moskey join' to replace it");
     }
     return stripped;
   }
@@ -149,11 +150,12 @@ public final class CallerKeys {
   private Failure noKey() {
     return pass().isPresent()
         ? Failure.refused(
-            "several people share this cluster, so only root has its key",
-            "type this with sudo; MOSEY_KEY_DIR names another place than " + OF_SERVICE.path())
+            "only root can read the key of a multi-user cluster",
+            "run the command with sudo, or set MOSEY_KEY_DIR if the key is not in "
+                + OF_SERVICE.path())
         : Failure.refused(
-            "there is no cluster's key in " + directory.path(),
-            "mosixd start makes one; moskey join brings one from another machine");
+            "no cluster key in " + directory.path(),
+            "run 'mosixd start' to create a cluster, or 'moskey join' to join one");
   }
 
   /** Whether a node of this machine that several people share has this key. */
@@ -265,14 +267,14 @@ public final class CallerKeys {
           @Override
           public void checkClientTrusted(X509Certificate[] chain, String method)
               throws CertificateException {
-            throw new CertificateException("a tool serves nobody");
+            throw new CertificateException("client certificates are not accepted");
           }
 
           @Override
           public void checkServerTrusted(X509Certificate[] chain, String method)
               throws CertificateException {
             if (!isAccepted(chain[0], named)) {
-              throw new CertificateException("it has another cluster's key");
+              throw new CertificateException("the node has a different cluster key");
             }
           }
 

@@ -36,7 +36,7 @@ final class ChunkedInput extends InputStream {
     }
     int got = in.read(bytes, from, Math.min(count, left));
     if (got < 0) {
-      throw new EOFException("the answer ended too soon");
+      throw new EOFException("the response was truncated");
     }
     left -= got;
     return got;
@@ -44,7 +44,7 @@ final class ChunkedInput extends InputStream {
 
   private void next() throws IOException {
     if (begun && !line().isEmpty()) {
-      throw new IOException("it does not speak HTTP");
+      throw new IOException("not a valid HTTP response");
     }
     begun = true;
     String size = line().split(";", 2)[0].trim();
@@ -54,7 +54,7 @@ final class ChunkedInput extends InputStream {
       }
       left = Integer.parseInt(size, 16);
     } catch (NumberFormatException malformed) {
-      throw new IOException("it does not speak HTTP", malformed);
+      throw new IOException("not a valid HTTP response", malformed);
     }
     ended = left == 0;
   }
@@ -64,7 +64,7 @@ final class ChunkedInput extends InputStream {
     int length = 0;
     for (int b = in.read(); b != '\n'; b = in.read()) {
       if (b < 0 || length == line.length) {
-        throw new EOFException("the answer ended too soon");
+        throw new EOFException("the response was truncated");
       }
       line[length++] = (byte) b;
     }

@@ -91,8 +91,8 @@ public final class Client implements AutoCloseable {
       }
       if (endpoints.isEmpty()) {
         throw Failure.usage(
-            (node != null ? "--node" : "MOSEY_NODE") + " names no node, was '" + urls + "'",
-            "it is like http://127.0.0.1:7626; mosixd status shows yours");
+            (node != null ? "--node" : "MOSEY_NODE") + " contains no node address: '" + urls + "'",
+            "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
       }
     } else {
       for (RunNote note : keys.running()) {
@@ -117,7 +117,8 @@ public final class Client implements AutoCloseable {
     try {
       return Duration.ofSeconds(set == null ? TIMEOUT_SECONDS : Math.max(1, Long.parseLong(set)));
     } catch (NumberFormatException notANumber) {
-      throw Failure.usage("MOSEY_TIMEOUT must be seconds, was '" + set + "'", null);
+      throw Failure.usage(
+          "invalid value '" + set + "' for MOSEY_TIMEOUT: expected a number of seconds", null);
     }
   }
 
@@ -204,8 +205,8 @@ public final class Client implements AutoCloseable {
           throw new Failure(
               Failure.UNREACHED,
               "unknown",
-              endpoint + " did not answer: whether it was done is not known",
-              "look before you repeat it: mosq show ID" + maybeSecure(endpoint));
+              endpoint + " did not respond: the request may or may not have been carried out",
+              "check with 'mosq show ID' before retrying" + maybeSecure(endpoint));
         }
         failures.add(endpoint + ": " + reason(unknown));
       }
@@ -262,8 +263,11 @@ public final class Client implements AutoCloseable {
         throw new Failure(
             Failure.REFUSED,
             "unauthorised",
-            "none of your nodes runs here, and the one at " + current() + " has another key",
-            "mosixd start starts yours; for that one, moskey invite there prints a line to paste");
+            "you have no node running here, and the node at "
+                + current()
+                + " has a different cluster key",
+            "run 'mosixd start' to start your own node, or ask that node's owner to run 'moskey"
+                + " invite'");
       }
       boolean busy =
           (answer.status() == 503 || answer.status() == 429)
@@ -349,11 +353,14 @@ public final class Client implements AutoCloseable {
     return new Failure(
         Failure.UNREACHED,
         "unknown",
-        (home == null ? asked : home) + " did not answer: whether it took the job is not known",
-        "repeat it with --key "
+        (home == null ? asked : home)
+            + " did not respond: the job may or may not have been accepted",
+        "submit again with --key "
             + request.headers().get("Idempotency-Key")
-            + (home == null ? " to the same node" : " to " + home + " itself when it is back")
-            + ": it takes a job with the same key only once"
+            + (home == null
+                ? " to the same node"
+                : " to " + home + " directly once it is reachable")
+            + "; the key prevents a duplicate job"
             + more);
   }
 
@@ -401,8 +408,10 @@ public final class Client implements AutoCloseable {
         throw new Failure(
             Failure.UNREACHED,
             "other_key",
-            endpoint + " belongs to a cluster with another key than " + keys.directory().path(),
-            "moskey invite there prints a line for moskey join here");
+            endpoint
+                + " belongs to another cluster: its key differs from the one in "
+                + keys.directory().path(),
+            "run 'moskey invite' on that node, then run the printed 'moskey join' command here");
       }
       throw unknown == null ? new NotSent(reason(failed)) : unknown;
     }
@@ -465,10 +474,10 @@ public final class Client implements AutoCloseable {
       throw new Failure(
           Failure.UNREACHED,
           "unreached",
-          "no node of yours runs, and " + endpoint + " is another user's",
-          "mosixd start starts one; --node "
+          "you have no node running, and " + endpoint + " belongs to another user",
+          "run 'mosixd start', or use --node "
               + endpoint
-              + " trusts that one with the cluster's key");
+              + " if you trust that node with your cluster key");
     }
     return HttpConnection.open(endpoint.address(), endpoint.secure() ? tls() : null);
   }
@@ -487,12 +496,11 @@ public final class Client implements AutoCloseable {
 
   private static String reason(IOException failure) {
     return switch (failure) {
-      case java.net.ConnectException refused -> "nobody listens there";
-      case java.net.SocketTimeoutException late -> "no answer in time";
-      case java.net.UnknownHostException unknown -> "this host is not known";
-      case SSLException other -> "it does not speak HTTPS";
-      case IOException other ->
-          other.getMessage() == null ? "the connection broke" : other.getMessage();
+      case java.net.ConnectException refused -> "connection refused";
+      case java.net.SocketTimeoutException late -> "timed out";
+      case java.net.UnknownHostException unknown -> "unknown host";
+      case SSLException other -> "TLS handshake failed";
+      case IOException other -> other.getMessage() == null ? "connection lost" : other.getMessage();
     };
   }
 
@@ -501,7 +509,7 @@ public final class Client implements AutoCloseable {
     boolean loopback = endpoint.host().startsWith("127.") || endpoint.host().equals("localhost");
     return endpoint.secure() || loopback
         ? ""
-        : "; or is it https://" + endpoint.authority() + "? Nodes that others reach speak HTTPS";
+        : "; or try https://" + endpoint.authority() + ", since remote nodes use HTTPS";
   }
 
   /** Whether the node's certificate is another than the key directory has. */
@@ -518,10 +526,10 @@ public final class Client implements AutoCloseable {
     return new Failure(
         Failure.UNREACHED,
         "unreached",
-        "no node could be reached (" + String.join("; ", failures) + ")",
+        "no node is reachable (" + String.join("; ", failures) + ")",
         own
-            ? "mosixd start starts a node here; --node URL names another"
-            : "mosixd status shows your nodes on this machine" + maybeSecure(current()));
+            ? "run 'mosixd start' to start a node here, or use --node URL"
+            : "run 'mosixd status' to list your nodes on this machine" + maybeSecure(current()));
   }
 
   @Override

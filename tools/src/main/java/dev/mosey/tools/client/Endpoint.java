@@ -41,8 +41,8 @@ public record Endpoint(boolean secure, String host, int port, String node) {
         host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || "/?#@\\".indexOf(c) >= 0);
     if (odd || port < 1 || port > PORT_MOST) {
       throw Failure.usage(
-          "'" + url + "' is not the address of a node",
-          "it is like http://127.0.0.1:7626; mosixd status shows yours");
+          "invalid node address '" + url + "'",
+          "use a URL such as http://127.0.0.1:7626; 'mosixd status' lists your nodes");
     }
     return new Endpoint(secure, host, port, node);
   }

@@ -125,7 +125,7 @@ final class HttpConnection implements AutoCloseable {
     try {
       answer = read(request.method());
     } catch (NumberFormatException malformed) {
-      throw new IOException("it does not speak HTTP", malformed);
+      throw new IOException("not a valid HTTP response", malformed);
     }
     usable = !"close".equalsIgnoreCase(answer.header("connection"));
     return answer;
@@ -148,7 +148,7 @@ final class HttpConnection implements AutoCloseable {
     for (long left = length; left > 0 && cutOff == null; ) {
       int count = body.read(chunk, 0, (int) Math.min(left, chunk.length));
       if (count < 0) {
-        throw new EOFException("it became shorter while it was sent");
+        throw new EOFException("the file shrank during the upload");
       }
       left -= count;
       try {
@@ -230,10 +230,10 @@ final class HttpConnection implements AutoCloseable {
     try {
       status = Integer.parseInt(first.substring(space + 1, Math.min(first.length(), space + 4)));
     } catch (IndexOutOfBoundsException | NumberFormatException notHttp) {
-      throw new IOException("it does not speak HTTP");
+      throw new IOException("not a valid HTTP response");
     }
     if (!first.startsWith("HTTP/1.")) {
-      throw new IOException("it does not speak HTTP");
+      throw new IOException("not a valid HTTP response");
     }
     headers.clear();
     for (String header = line(); !header.isEmpty(); header = line()) {
@@ -262,7 +262,7 @@ final class HttpConnection implements AutoCloseable {
     int expected = Integer.parseInt(length);
     byte[] body = in.readNBytes(expected);
     if (body.length < expected) {
-      throw new EOFException("the answer ended too soon");
+      throw new EOFException("the response was truncated");
     }
     return body;
   }
@@ -275,7 +275,7 @@ final class HttpConnection implements AutoCloseable {
       int expected = Integer.parseInt(end < 0 ? size.trim() : size.substring(0, end).trim(), 16);
       byte[] chunk = in.readNBytes(expected);
       if (chunk.length < expected) {
-        throw new EOFException("the answer ended too soon");
+        throw new EOFException("the response was truncated");
       }
       body.write(chunk);
       if (!line().isEmpty() || expected == 0) {
@@ -288,7 +288,7 @@ final class HttpConnection implements AutoCloseable {
     ByteArrayOutputStream line = new ByteArrayOutputStream(80);
     for (int b = in.read(); b != '\n'; b = in.read()) {
       if (b < 0 || line.size() > LINE_MOST) {
-        throw new EOFException("the answer ended too soon");
+        throw new EOFException("the response was truncated");
       }
       line.write(b);
     }

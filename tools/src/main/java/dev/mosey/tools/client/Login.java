@@ -107,8 +107,8 @@ final class Login {
     String listener = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
     if (!isRoots || !listener.equals(Files.getOwner(socket).getName())) {
       throw Failure.refused(
-          socket + " is not root's, but " + listener + "'s: it is no node of this machine",
-          "unset MOSEY_LOGIN, or ask who runs this machine");
+          "refusing to log in through " + socket + ": it belongs to " + listener + ", not to root",
+          "unset MOSEY_LOGIN, or contact this machine's administrator");
     }
   }
 
@@ -116,7 +116,8 @@ final class Login {
     try {
       JsonValue said = JsonText.parse(answer);
       if (said.text("token") == null) {
-        throw Failure.refused(said.text("title", "the node gave no token"), said.text("hint"));
+        throw Failure.refused(
+            said.text("title", "the node did not issue a token"), said.text("hint"));
       }
       return new Pass(
           said.text("user", ""),
@@ -126,7 +127,7 @@ final class Login {
           said.text("node", ""),
           said.text("url", ""));
     } catch (IllegalArgumentException cutOff) {
-      throw new IOException("the answer ended too soon", cutOff);
+      throw new IOException("the response was truncated", cutOff);
     }
   }
 

@@ -28,7 +28,7 @@ public final class JsonText {
     JsonValue value = reader.value();
     reader.skip();
     if (reader.at < text.length()) {
-      throw reader.wrong("something follows the value");
+      throw reader.wrong("unexpected text after the value");
     }
     return value;
   }
@@ -36,7 +36,7 @@ public final class JsonText {
   private JsonValue value() {
     skip();
     if (++depth > DEPTH_MOST) {
-      throw wrong("it is nested too deeply");
+      throw wrong("nesting is too deep");
     }
     JsonValue value =
         switch (peek()) {
@@ -60,7 +60,7 @@ public final class JsonText {
     while (true) {
       skip();
       if (peek() != '"') {
-        throw wrong("a name is missing");
+        throw wrong("expected a field name");
       }
       String name = string();
       skip();
@@ -108,7 +108,7 @@ public final class JsonText {
       default:
         if (!isNumber(written)) {
           at = start;
-          throw wrong("a value is missing");
+          throw wrong("expected a value");
         }
         return new JsonValue.Plain(written);
     }
@@ -161,17 +161,17 @@ public final class JsonText {
       case 'f' -> '\f';
       case 'u' -> {
         if (at + 4 > text.length()) {
-          throw wrong("it ends too soon");
+          throw wrong("unexpected end of input");
         }
         at += 4;
         try {
           yield (char) Integer.parseInt(text, at - 4, at, 16);
         } catch (NumberFormatException notHexadecimal) {
-          throw wrong("an escape is malformed");
+          throw wrong("invalid escape sequence");
         }
       }
       case '"', '\\', '/' -> c;
-      default -> throw wrong("an escape is malformed");
+      default -> throw wrong("invalid escape sequence");
     };
   }
 
@@ -183,14 +183,14 @@ public final class JsonText {
 
   private char peek() {
     if (at >= text.length()) {
-      throw wrong("it ends too soon");
+      throw wrong("unexpected end of input");
     }
     return text.charAt(at);
   }
 
   private void expect(char c) {
     if (peek() != c) {
-      throw wrong("'" + c + "' is missing");
+      throw wrong("expected '" + c + "'");
     }
     at++;
   }

@@ -30,7 +30,8 @@ public enum Mode {
       case "quiet" -> QUIET;
       default ->
           throw Failure.usage(
-              "MOSEY_FORMAT must be table, wide, json or quiet, was '" + word + "'", null);
+              "invalid value '" + word + "' for MOSEY_FORMAT: expected table, wide, json or quiet",
+              null);
     };
   }
 

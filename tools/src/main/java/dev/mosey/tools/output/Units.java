@@ -63,7 +63,8 @@ public final class Units {
 
   private static Failure notADuration(String what, String text) {
     return Failure.usage(
-        what + " must be a duration, was '" + text + "'", "use 90, 90s, 5m, 2h or 1d");
+        "invalid value '" + text + "' for " + what + ": expected a duration",
+        "use 90, 90s, 5m, 2h or 1d");
   }
 
   /**
@@ -89,7 +90,8 @@ public final class Units {
     } catch (NumberFormatException notANumber) {
       // said below
     }
-    throw Failure.usage(what + " must be a size, was '" + text + "'", "use 200M or 2G");
+    throw Failure.usage(
+        "invalid value '" + text + "' for " + what + ": expected a size", "use 200M or 2G");
   }
 
   /**
@@ -101,7 +103,7 @@ public final class Units {
     if (!plain || Double.parseDouble(text) >= FEW_MEGABYTES) {
       return null;
     }
-    return what + " " + text + " is " + text + " MiB; " + text + "G is as many GiB";
+    return what + " " + text + " means " + text + " MiB; write " + text + "G for GiB";
   }
 
   /** As {@code 12s}, {@code 3m12s}, {@code 2h05m}, {@code 4d03h}; {@code -} when not known. */

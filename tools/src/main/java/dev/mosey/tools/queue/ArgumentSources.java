@@ -54,7 +54,7 @@ final class ArgumentSources {
       List<String> values = rest.subList(0, begin(rest));
       if (values.isEmpty()) {
         throw Failure.usage(
-            "nothing stands behind " + sign, "a pattern of the shell may have matched nothing");
+            "no values after " + sign, "check whether a shell pattern matched no files");
       }
       boolean linked = sign.endsWith("+");
       if (sign.startsWith(FILES)) {
@@ -80,8 +80,8 @@ final class ArgumentSources {
       count *= group.size();
       if (count > TASKS_MOST) {
         throw Failure.refused(
-            "these inputs have more than " + TASKS_MOST + " combinations",
-            "with :::+ the first belongs to the first, the second to the second");
+            "the input lists have more than " + TASKS_MOST + " combinations",
+            "use :::+ to pair the values instead of combining them");
       }
     }
     List<List<String>> all = List.of(List.of());

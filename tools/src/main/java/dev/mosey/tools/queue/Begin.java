@@ -52,7 +52,7 @@ final class Begin {
           zone);
     } catch (DateTimeException malformed) {
       throw Failure.usage(
-          what + " must be a time, was '" + text + "'",
+          "invalid value '" + text + "' for " + what + ": expected a time",
           (direction > 0 ? "use +90m" : "use 2d for two days ago")
               + ", 08:30, 2030-01-31, 2030-01-31T08:30 or 2030-01-31T08:30:00Z");
     }

@@ -57,7 +57,7 @@ final class Entries {
       new Lines(counting).read();
     }
     if (count[0] == 0) {
-      throw Failure.refused("'" + file.named() + "' is empty: there is nothing to run", null);
+      throw Failure.refused("'" + file.named() + "' is empty: no tasks to run", null);
     }
   }
 
@@ -82,19 +82,22 @@ final class Entries {
     }
 
     void read() {
-      file.lines(
-          "a list as find -print0 writes it is read with --null", some -> some.forEach(this::take));
+      file.lines("use --null for a list written by find -print0", some -> some.forEach(this::take));
       if (gaps > 0) {
-        note(gaps == 1 ? "an empty line was left out" : gaps + " empty lines were left out");
+        note(gaps == 1 ? "skipped 1 empty line" : "skipped " + gaps + " empty lines");
       }
       // The first line of a column often says what is in it.
       if (hasOthers && othersAreFiles && !isThere(first)) {
-        note("'" + first + "' is no file, as all others are; it has a task, too");
+        note(
+            "the first line, '"
+                + first
+                + "', may be a header: unlike the other lines it is not a file name; it still runs"
+                + " as a task");
       }
       // Nobody sees a space at the end of a line, and a name may have one.
       if (spaced > 0) {
-        String others = spaced == 1 ? "" : ", as in " + (spaced - 1) + " more";
-        note("the space around " + spacedFirst + " belongs to it" + others);
+        String others = spaced == 1 ? "" : " (and in " + (spaced - 1) + " more)";
+        note("keeping leading or trailing whitespace in " + spacedFirst + others);
       }
     }
 
@@ -122,7 +125,7 @@ final class Entries {
         othersAreFiles = othersAreFiles && isThere(line);
       }
       if (!bare.equals(line) && spaced++ == 0) {
-        spacedFirst = "'" + line + "' in line " + number;
+        spacedFirst = "'" + line + "' on line " + number;
       }
     }
   }
@@ -138,8 +141,14 @@ final class Entries {
     boolean empty = !bare.equals(line) && !isThere(line) && isThere(bare);
     if (empty || line.length() > 1 && CELL.matcher(line).matches()) {
       throw Failure.refused(
-          file.called() + ":" + number + ": " + line.strip() + " is written as in a spreadsheet",
-          "save the column alone, as text; if it is meant so: tr '\\n' '\\0', and --null");
+          file.called()
+              + ":"
+              + number
+              + ": "
+              + line.strip()
+              + " looks like a CSV row or quoted cell",
+          "save one column as plain text, or pipe the list through tr '\\n"
+              + "' '\\0' and add --null to use it as is");
     }
   }
 
@@ -178,8 +187,8 @@ final class Entries {
   private void refuseLines(int before, byte[] content, int end) {
     if (before == 0 && end == content.length && content[end - 1] == '\n') {
       throw Failure.refused(
-          file.called() + " has no zero byte, and --null needs one behind each entry",
-          "leave --null out: each line is a task");
+          file.called() + " contains no NUL bytes, but --null expects one after each entry",
+          "omit --null to run one task per line");
     }
   }
 
@@ -190,8 +199,8 @@ final class Entries {
     } catch (CharacterCodingException other) {
       String shown = new String(content, from, to - from, StandardCharsets.UTF_8);
       throw Failure.refused(
-          file.called() + ": '" + shown + "' is not text in UTF-8",
-          "nodes are told text only; convmv renames files of older systems");
+          file.called() + ": '" + shown + "' is not valid UTF-8",
+          "convert the file names to UTF-8, for example with convmv");
     }
   }
 }

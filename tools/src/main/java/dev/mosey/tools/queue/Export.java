@@ -49,8 +49,8 @@ public final class Export {
         for (String name : what.split(",")) {
           if (!mine.containsKey(name)) {
             throw Failure.usage(
-                "--export: there is no variable '" + name + "' in your environment",
-                "--env " + name + "=VALUE sets one");
+                "--export: environment variable '" + name + "' is not set",
+                "set it with --env " + name + "=VALUE");
           }
           variables.put(name, mine.get(name));
         }
@@ -64,7 +64,7 @@ public final class Export {
     for (String pair : run.in().all(SubmitOptions.ENV)) {
       int equals = pair.indexOf('=');
       if (equals < 1 || pair.substring(0, equals).chars().anyMatch(c -> c <= ' ')) {
-        throw Failure.usage("--env needs K=V, was '" + pair + "'", null);
+        throw Failure.usage("invalid value '" + pair + "' for --env: expected NAME=VALUE", null);
       }
       variables.put(pair.substring(0, equals), pair.substring(equals + 1));
     }
@@ -73,7 +73,8 @@ public final class Export {
       try {
         ProgressPattern.of(progress);
       } catch (IllegalArgumentException malformed) {
-        throw Failure.usage("--progress " + malformed.getMessage(), "like '(\\d+)/(\\d+) files'");
+        throw Failure.usage(
+            "--progress " + malformed.getMessage(), "for example: '(\\d+)/(\\d+) files'");
       }
       variables.put(ProgressPattern.VARIABLE, progress);
     }

@@ -31,7 +31,7 @@ public final class Files {
     }
     Path directory = run.caller().folder(named);
     if (!java.nio.file.Files.isDirectory(directory)) {
-      throw Failure.refused("there is no directory '" + named + "'", null);
+      throw Failure.refused("no such directory: '" + named + "'", null);
     }
     return directory;
   }
@@ -46,7 +46,7 @@ public final class Files {
     byte[] content = read(named);
     if (!Arrays.equals(Arrays.copyOf(content, JAR.length), JAR)) {
       throw Failure.refused(
-          "'" + named + "' is no jar", "javac and jar --create make one of a program's classes");
+          "'" + named + "' is not a jar file", "build one with 'javac' and 'jar --create'");
     }
     return upload(content);
   }

@@ -125,7 +125,7 @@ final class Follow {
   private void take(Answer answer) {
     long starts = answer.number("mosey-offset", offset);
     if (begun && starts < offset) {
-      run.note(id + " was set back: what follows from byte " + starts + " on is written again");
+      run.note(id + " was rolled back: its output repeats from byte " + starts);
       if (to instanceof Rewindable kept) {
         kept.back(offset - starts);
       }
@@ -142,7 +142,7 @@ final class Follow {
     ended = state != null && JobText.isEnd(state);
     if (!truncated && "true".equalsIgnoreCase(answer.header("mosey-truncated"))) {
       truncated = true;
-      run.note(id + " wrote more than is kept: its " + stream + " is truncated");
+      run.note(id + " exceeded the output limit: its " + stream + " is truncated");
     }
   }
 }

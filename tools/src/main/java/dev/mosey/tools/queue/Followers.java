@@ -29,11 +29,13 @@ final class Followers {
       String them = String.join(" ", followers);
       boolean one = followers.size() == 1;
       run.note(
-          them
-              + (one ? " waited for it, was" : " waited for it, were")
-              + " cancelled, and "
-              + (one ? "stays so" : "stay so"));
-      run.caller().err().println("hint: mosq retry " + them + "; at once with --followers");
+          (one ? "dependent job " : "dependent jobs ")
+              + them
+              + (one ? " remains" : " remain")
+              + " cancelled");
+      run.caller()
+          .err()
+          .println("hint: run 'mosq retry " + them + "', or add --followers next time");
     }
   }
 

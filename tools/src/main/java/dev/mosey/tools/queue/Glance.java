@@ -126,16 +126,18 @@ final class Glance {
       }
     }
     if (more) {
-      line.append(" (of the first ").append(live.size()).append(" jobs; mosq listall has all)");
+      line.append(" (counting the first ")
+          .append(live.size())
+          .append(" jobs; 'mosq ls' lists more)");
     }
     long done = recent.stream().filter(job -> job.state().equals("done")).count();
     long cancelled = recent.stream().filter(job -> job.state().equals("cancelled")).count();
     long ended = recent.size() - cancelled; // who cancels a job knows how it went
     if (ended == 1) {
-      line.append("; the last that ended ").append(done == 1 ? "went well" : "did not go well");
+      line.append("; the last finished job ").append(done == 1 ? "succeeded" : "failed");
     } else if (ended > 0) {
-      line.append("; of the last ").append(ended).append(" that ended ");
-      line.append(done == 0 ? "none" : done).append(" went well");
+      line.append("; ").append(done == 0 ? "none" : done);
+      line.append(" of the last ").append(ended).append(" finished jobs succeeded");
     }
     run.out().println(line);
     Table table = new Table().column("PID").column("STATE").column("HOST").number("TIME");

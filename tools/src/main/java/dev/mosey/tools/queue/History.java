@@ -22,15 +22,17 @@ import java.util.TreeMap;
 final class History {
   static final Option SINCE =
       Option.value(
-          "--since", "TIME", "Ended after this: a time, or a duration (2d: two days ago).");
-  static final Option UNTIL = Option.value("--until", "TIME", "Ended before this.");
+          "--since",
+          "TIME",
+          "List jobs that finished after TIME, which may be a duration (2d means two days ago).");
+  static final Option UNTIL =
+      Option.value("--until", "TIME", "List jobs that finished before TIME.");
   static final Option SUM =
       Option.value(
           "--sum",
           "KEY,..",
-          "Sums by user, month, day, state, home, host or name; several by comma.");
-  static final Option EXPORT =
-      Option.flag("--export", "Everything as comma-separated values, for a spreadsheet.");
+          "Print totals grouped by user, month, day, state, home, host or name.");
+  static final Option EXPORT = Option.flag("--export", "Print all rows as CSV.");
 
   private static final List<String> KEYS =
       List.of("user", "month", "day", "state", "home", "host", "name");
@@ -76,7 +78,7 @@ final class History {
     if (run.mode() != Mode.JSON) {
       run.notes(page);
       if (page.has("next") && limit == null) {
-        run.note("only the newest " + LIMIT_DEFAULT + " are shown; --limit N shows more");
+        run.note("showing the newest " + LIMIT_DEFAULT + " jobs; use --limit N for more");
       }
     }
     return 0;
@@ -86,11 +88,12 @@ final class History {
     boolean json = run.in().has(Common.JSON) || run.in().has(Common.OUTPUT);
     if (run.in().has(EXPORT) && (run.in().has(SUM) || json)) {
       throw Failure.usage(
-          "--export and " + (run.in().has(SUM) ? "--sum" : "--output") + " exclude each other",
-          "--export prints every row, as comma-separated values");
+          "--export cannot be combined with " + (run.in().has(SUM) ? "--sum" : "--output"),
+          "--export always prints every row as CSV");
     }
     if (run.in().has(SUM) && run.in().has(ListVerbs.LIMIT)) {
-      throw Failure.usage("--limit and --sum exclude each other", "narrow it by --since");
+      throw Failure.usage(
+          "--limit cannot be combined with --sum", "use --since to total fewer jobs");
     }
   }
 
@@ -124,7 +127,7 @@ final class History {
     for (String key : keys) {
       if (!KEYS.contains(key)) {
         throw Failure.usage(
-            "--sum can't sum by '" + key + "'", "it sums by " + String.join(", ", KEYS));
+            "invalid value '" + key + "' for --sum", "use one of " + String.join(", ", KEYS));
       }
     }
     return keys;

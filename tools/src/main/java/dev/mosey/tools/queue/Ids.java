@@ -22,7 +22,7 @@ import java.util.List;
 public final class Ids {
   /** Every verb that takes jobs has it. */
   public static final Option BY_NAME =
-      Option.flag("-j", "An ID that is also the name of jobs means all of yours that have it.");
+      Option.flag("-j", "Treat an ID as a job name if you have jobs with that name.");
 
   private static final long RANGE_MOST = 10_000;
   private static final int NUMBER_DIGITS_MOST = 18;
@@ -83,11 +83,11 @@ public final class Ids {
     long first = number(text, range.substring(0, dash), second < 0 ? 1 : 0);
     long last = number(text, range.substring(dash + 1), 0);
     if (last < first) {
-      throw Failure.usage("'" + text + "' ends before it begins", null);
+      throw Failure.usage("invalid range '" + text + "': the end is before the start", null);
     }
     if (last - first >= RANGE_MOST) {
       throw Failure.usage(
-          "'" + text + "' is too long: a range has at most " + RANGE_MOST + " ids", null);
+          "range '" + text + "' is too long: the limit is " + RANGE_MOST + " IDs", null);
     }
     return new Range(job, first, last, second >= 0);
   }
@@ -106,7 +106,7 @@ public final class Ids {
     try {
       return NodeName.of(typed).value();
     } catch (IllegalArgumentException malformed) {
-      throw Failure.usage(malformed.getMessage(), "mosctl status lists the nodes");
+      throw Failure.usage(malformed.getMessage(), "run 'mosctl status' to list the nodes");
     }
   }
 
@@ -131,10 +131,10 @@ public final class Ids {
 
   private static Failure malformed(String text) {
     boolean name = !text.isBlank() && text.indexOf('.') < 0;
-    String unknown = name ? ", and none of your jobs that could be meant is called so" : "";
+    String unknown = name ? " or the name of a matching job of yours" : "";
     return Failure.usage(
-        "'" + text + "' is not an id" + unknown,
-        "ids are like alpha.17, alpha.17-20, alpha.18.3, alpha.18.1-10, last or all");
+        "'" + text + "' is not a job ID" + unknown,
+        "use an ID such as alpha.17, alpha.17-20, alpha.18.3, alpha.18.1-10, last or all");
   }
 
   /**
@@ -163,7 +163,7 @@ public final class Ids {
         case "last" -> ids.add(last(run));
         case "all" -> {
           if (allQuery == null) {
-            throw Failure.usage("'all' can't be used here", "name one job");
+            throw Failure.usage("'all' cannot be used here", "specify one job");
           }
           JsonValue page = Pages.all(run.client(), "/jobs?mine=true&" + allQuery, Long.MAX_VALUE);
           run.notes(page);
@@ -215,11 +215,11 @@ public final class Ids {
     List<String> ids = resolve(run, List.of(typed), false, null);
     if (ids.size() > 1 && mayBeName(run, typed)) {
       String newest = newest(run, ids);
-      run.note(ids.size() + " jobs are called " + typed + "; this is the newest, " + newest);
+      run.note(ids.size() + " jobs are named " + typed + "; using the newest, " + newest);
       return newest;
     }
     if (ids.size() != 1) {
-      throw Failure.usage("'" + typed + "' is more than one", "name one");
+      throw Failure.usage("'" + typed + "' must match exactly one job", "specify a single job ID");
     }
     return ids.getFirst();
   }

@@ -40,7 +40,7 @@ final class Inputs {
       }
       return upload(named);
     } catch (IOException refused) {
-      throw Failure.refused("the files of --in can't be read: " + FileTrouble.why(refused), null);
+      throw Failure.refused("cannot read the --in files: " + FileTrouble.why(refused), null);
     }
   }
 
@@ -50,18 +50,20 @@ final class Inputs {
     Path name = given.isAbsolute() ? given.getFileName() : given;
     if (name == null || name.startsWith("..")) {
       throw Failure.usage(
-          "--in '" + typed + "' has no name in the program's directory",
-          "an absolute name keeps its last part there");
+          "--in '" + typed + "' would be outside the job's directory",
+          "use an absolute path; the job sees its last component");
     }
     Path file;
     try {
       file = run.caller().file(typed).toRealPath();
     } catch (NoSuchFileException missing) {
-      throw Failure.refused("there is no file '" + typed + "'", null);
+      throw Failure.refused("no such file: '" + typed + "'", null);
     }
     Path other = named.put(name.toString(), file);
     if (other != null && !other.equals(file)) {
-      throw Failure.usage("two files of --in would both be called " + name, "rename one of them");
+      throw Failure.usage(
+          "two --in files would have the same name in the job's directory: " + name,
+          "rename one of them");
     }
   }
 
@@ -76,7 +78,7 @@ final class Inputs {
       try (InputStream image = DirectoryImage.packWithTimes(named, DirectoryImage.Bounds.ANY)) {
         JsonValue kept = run.client().upload("/blobs", image, bytes).json();
         if (!name.equals(kept.text("sha256"))) {
-          throw new IOException("they were changed meanwhile");
+          throw new IOException("the files changed during the upload");
         }
       }
     }

@@ -132,7 +132,7 @@ public record JobText(JsonValue json) {
     return Units.elapsed(seconds)
         + (Double.isNaN(again)
             ? ""
-            : ": runs again within " + Units.elapsed(again) + " if its host is lost");
+            : ": requeued within " + Units.elapsed(again) + " if its host is lost");
   }
 
   /** Seconds since it was placed, or that it ran. */

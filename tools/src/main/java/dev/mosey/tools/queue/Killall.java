@@ -23,30 +23,32 @@ public final class Killall {
   private static final Set<Integer> ENDING = Set.of(1, 2, 3, 6, 9, TERM);
 
   private static final Option CLASS =
-      Option.value("-G, --class", "CLASS", "MOSIX's class: 0 and 1 are all, others are none.");
+      Option.value(
+          "-G, --class",
+          "CLASS",
+          "Select a MOSIX class: 0 and 1 match all your jobs, other classes match none.");
 
   private Killall() {}
 
   public static Command<Run> command() {
-    return Run.command("moskillall", "Send a signal to all of your processes, wherever they are")
+    return Run.command("moskillall", "Send a signal to all your jobs, on every node")
         .details(
-            "The signal goes to what runs. What still waits ends as by mosq cancel, at once and"
-                + " before anything is sent, when the signal is one that ends programs (HUP, INT,"
-                + " QUIT, ABRT, KILL, TERM); other signals leave it waiting.",
-            "A process that a signal has ended begins again if it was submitted with --retries;"
-                + " mosq cancel ends it for good.",
-            "MOSIX's classes told processes that may go to other clusters from those that may not."
-                + " Here setcl says that, for whole clusters, so -G 0 and -G 1 change nothing and"
-                + " any other class has no process.")
+            "Running tasks receive the signal. For HUP, INT, QUIT, ABRT, KILL and TERM, pending"
+                + " tasks are cancelled first; other signals do not affect them.",
+            "A task killed by the signal is retried if it was submitted with --retries. Use 'mosq"
+                + " cancel' to stop it permanently.",
+            "In MOSIX, a process's class decided whether it could run in other clusters. Mosey"
+                + " configures that per cluster with setcl, so -G exists only for compatibility.")
         .operands(
-            Operand.maybe("SIGNAL", Values.ANY, "-9, -KILL, -SIGKILL: which one (default TERM)."))
+            Operand.maybe(
+                "SIGNAL", Values.ANY, "The signal, e.g. -9, -KILL or -SIGKILL (default: -TERM)."))
         .options(Together.JOB, CLASS, Steer.YES)
         .takesWithDash(Steer::isDashedSignal)
         .exits(
-            "0:at least one process was there, and each was dealt with",
-            "1:none was there, or one could not be dealt with",
-            "2:wrong usage",
-            "3:no node could be reached")
+            "0:every matching job was signalled or cancelled",
+            "1:no job matched, or a job could not be signalled or cancelled",
+            "2:usage error",
+            "3:no node is reachable")
         .examples("moskillall", "moskillall -9 -J nightly", "moskillall -USR1 -y")
         .does(Killall::run);
   }
@@ -55,17 +57,17 @@ public final class Killall {
     List<String> typed = run.in().operands();
     if (!typed.isEmpty() && !typed.getFirst().startsWith("-")) {
       throw Failure.usage(
-          "'" + typed.getFirst() + "' is too much",
-          "a signal has a dash: moskillall -KILL; a job comes by -J: moskillall -J alpha.17");
+          "unexpected argument '" + typed.getFirst() + "'",
+          "write a signal as 'moskillall -KILL' and a job as 'moskillall -J alpha.17'");
     }
     int signal = typed.isEmpty() ? TERM : signal(typed.getFirst());
     Long clazz = run.in().number(CLASS, 0, Integer.MAX_VALUE);
     List<JobText> jobs = clazz == null || clazz <= 1 ? jobs(run) : List.of();
     if (jobs.isEmpty()) {
-      throw Failure.refused("nothing of yours is there that this could mean", "mosq listall");
+      throw Failure.refused("you have no matching jobs", "run 'mosq ls' to list jobs");
     }
     String number = jobs.size() == 1 ? "1 job" : jobs.size() + " jobs";
-    Steer.confirm(run, Steer.signalName(signal) + " to " + number + " of yours?");
+    Steer.confirm(run, "send " + Steer.signalName(signal) + " to " + number + "?");
     return new Sending(run, signal).to(jobs);
   }
 
@@ -73,7 +75,7 @@ public final class Killall {
     try {
       return Steer.signalNumber(word);
     } catch (Failure failure) {
-      throw Failure.usage(failure.getMessage(), "like moskillall -9 or moskillall -KILL");
+      throw Failure.usage(failure.getMessage(), "for example: moskillall -9 or moskillall -KILL");
     }
   }
 
@@ -111,7 +113,7 @@ public final class Killall {
       }
       left.forEach(this::signal);
       if (answers.isEmpty() && failures.isEmpty()) {
-        throw Failure.refused("nothing of yours is running", "mosq listall");
+        throw Failure.refused("you have no running jobs", "run 'mosq ls' to list jobs");
       }
       return run.several(answers, failures);
     }

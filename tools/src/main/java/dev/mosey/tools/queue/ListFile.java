@@ -43,7 +43,7 @@ record ListFile(Path file, int size) {
 
   private static Failure unwritten(IOException failure) {
     return Failure.refused(
-        "the list can't be copied to "
+        "cannot copy the input list to "
             + System.getProperty("java.io.tmpdir")
             + ": "
             + FileTrouble.why(failure),

@@ -18,15 +18,18 @@ import java.util.Set;
 
 /** {@code mosq list}, {@code listall}, {@code locallist}, {@code locallistall}. */
 final class ListVerbs {
-  static final Option ELEMENTS = Option.flag("--elements", "One row for each element of an array.");
-  static final Option ALL = Option.flag("-a, --all", "What has ended, too.");
-  static final Option USER = Option.value("--user", "USER", "Only this user's.");
+  static final Option ELEMENTS = Option.flag("--elements", "Print one row per array task.");
+  static final Option ALL = Option.flag("-a, --all", "Include finished jobs.");
+  static final Option USER = Option.value("--user", "USER", "List only this user's jobs.");
   static final Option STATE =
       Option.value(
-          "--state", "STATE,..", "Only in these states: waiting held running done failed ...");
-  static final Option LIMIT = Option.value("--limit", "N", "At most so many rows.");
+          "--state",
+          "STATE,..",
+          "List only jobs in these states: waiting, held, starting, running, moving, frozen, done,"
+              + " failed, cancelled, lost, unknown.");
+  static final Option LIMIT = Option.value("--limit", "N", "Print at most N rows.");
   static final Option HOME =
-      Option.value("--home", "NODE", "Only what was born at this home.").of(Values.NODE);
+      Option.value("--home", "NODE", "List only jobs submitted on this node.").of(Values.NODE);
 
   private static final List<String> STATES =
       List.of(
@@ -76,7 +79,10 @@ final class ListVerbs {
     JsonValue page = queried(run, query);
     int status = run.page(page, "id", items -> print(run, items));
     if (!narrowed && page.has("next")) {
-      run.note("there are more than " + ROWS_USUAL + ": --limit N shows them, -o quiet all ids");
+      run.note(
+          "showing the first "
+              + ROWS_USUAL
+              + " rows; use --limit N for more, or -o quiet for all IDs");
     }
     return status;
   }
@@ -124,8 +130,8 @@ final class ListVerbs {
         throw new Failure(
             Failure.REFUSED,
             "not_found",
-            "there is no " + run.in().operands().get(i),
-            "mosq listall shows what there is, mosq history what there was");
+            "no such job: " + run.in().operands().get(i),
+            "run 'mosq ls' for current jobs or 'mosq history' for finished ones");
       }
     }
     return run.in().has(ELEMENTS) ? Elements.opened(run, page) : page;
@@ -135,7 +141,7 @@ final class ListVerbs {
     for (String state : typed.split(",")) {
       if (!STATES.contains(state)) {
         throw Failure.usage(
-            "'" + state + "' is not a state", "states are " + String.join(", ", STATES));
+            "unknown state '" + state + "'", "use one of " + String.join(", ", STATES));
       }
     }
     return typed;

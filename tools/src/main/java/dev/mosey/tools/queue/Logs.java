@@ -21,19 +21,22 @@ import java.util.function.Consumer;
 
 /** {@code mosq logs}. */
 final class Logs {
-  static final Option FOLLOW = Option.flag("-f, --follow", "Go on until it has ended.");
-  static final Option STDERR =
-      Option.flag("--stderr", "Only its standard error, and on your output.");
-  static final Option TAIL = Option.value("-n, --tail", "N", "Only the last N lines.");
+  static final Option FOLLOW =
+      Option.flag("-f, --follow", "Keep printing new output until the job finishes.");
+  static final Option STDERR = Option.flag("--stderr", "Print only the job's stderr, to stdout.");
+  static final Option TAIL = Option.value("-n, --tail", "N", "Print only the last N lines.");
   static final Option ATTEMPT =
-      Option.value("--attempt", "N", "What attempt N wrote, also what a later one wrote again.");
+      Option.value(
+          "--attempt",
+          "N",
+          "Print the output of attempt N, including output that a later attempt replaced.");
   static final Option TO =
       Option.value(
               "--to",
               "DIR",
-              "Into files ID.out and ID.err of this directory, with the files that it has left"
-                  + " behind and that wait at its home; of a program that runs with those of --out"
-                  + " that are finished.")
+              "Save the output in DIR as ID.out and ID.err, together with any --out files that the"
+                  + " home node still holds. For a running job, fetch the --out files that are"
+                  + " complete.")
           .of(Values.DIRECTORY);
 
   /** JSON is one value, held in memory several times over; what is larger goes to files. */
@@ -69,8 +72,8 @@ final class Logs {
     for (Option other : List.of(FOLLOW, STDERR, TAIL, ATTEMPT)) {
       if (run.in().has(TO) && run.in().has(other)) {
         throw Failure.usage(
-            "--to and " + other.name() + " exclude each other",
-            "--to keeps all of both streams, as they are now");
+            "--to cannot be combined with " + other.name(),
+            "--to always saves all stdout and stderr written so far");
       }
     }
   }
@@ -86,7 +89,7 @@ final class Logs {
       return List.of(id);
     }
     if (run.mode() == dev.mosey.tools.output.Mode.JSON) {
-      throw Failure.usage(id + " has several tasks", "name one of them, like " + id + ".1");
+      throw Failure.usage(id + " is an array", "specify one task, e.g. " + id + ".1");
     }
     return Elements.ids(job);
   }
@@ -121,7 +124,8 @@ final class Logs {
     }
     JobText job = new JobText(answer.json());
     if (job.json().has("started") && "attached".equals(job.json().text("cant_move"))) {
-      run.note(id + ": what it wrote went to mosrun, which keeps a copy only with --keep");
+      run.note(
+          id + ": the output went to mosrun and was not saved; use 'mosrun --keep' to save it");
     } else if (!job.state().equals("done") && !job.state().equals("running")) {
       run.note(run.local(Waiting.line(job)));
     }
@@ -171,7 +175,7 @@ final class Logs {
       if (count + length > JSON_BYTES_MOST) {
         throw Failure.refused(
             "the output of " + id + " is too large for JSON: more than 8 MiB",
-            "mosq logs --tail N, or --to DIR for all of it");
+            "use --tail N, or --to DIR to save all of it");
       }
       super.write(part, from, length);
     }
@@ -185,7 +189,7 @@ final class Logs {
   private static void toFiles(Run run, String id) {
     Path directory = run.caller().file(run.in().text(TO));
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
-      throw Failure.refused("'" + run.in().text(TO) + "' is no directory", null);
+      throw Failure.refused("'" + run.in().text(TO) + "' is not a directory", null);
     }
     try {
       Files.createDirectories(directory);
@@ -198,7 +202,8 @@ final class Logs {
       filesTo(run, id, directory);
     } catch (IOException unwritable) {
       throw Failure.refused(
-          "'" + run.in().text(TO) + "' can't be written", "is the directory yours?");
+          "cannot write to '" + run.in().text(TO) + "'",
+          "check the directory's permissions and free space");
     }
     if (run.mode() == dev.mosey.tools.output.Mode.QUIET) {
       run.out().println(id);

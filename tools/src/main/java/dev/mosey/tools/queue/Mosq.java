@@ -11,12 +11,20 @@ import java.util.List;
 /** {@code mosq}: the queue. */
 public final class Mosq {
   private static final String[] WAIT_EXITS = {
-    "0-255:the program's; 128+N when signal N ended it; of several the highest",
-    "124:--timeout has passed",
-    "125:Mosey's own failure, wrong usage or no node",
+    "0-255:the job's exit status, or 128+N after signal N; the highest if there are several jobs",
+    "124:--timeout expired",
+    "125:Mosey error, usage error, or no node is reachable",
     "126:the command is not executable",
-    "127:no host has the command"
+    "127:the command was not found on any node"
   };
+
+  private static final String SLURM =
+      "Slurm users can keep using sbatch, srun, squeue, scancel, sacct, scontrol and sinfo: add the"
+          + " share/slurm/bin directory of the Mosey installation to PATH.";
+
+  private static final Operand JOBS =
+      Operand.some("ID", Values.ID, "Jobs, ranges, array tasks, job names, 'last' or 'all'.");
+
   private static final Option[] LISTS = {
     ListVerbs.ELEMENTS,
     ListVerbs.ALL,
@@ -30,134 +38,155 @@ public final class Mosq {
   private Mosq() {}
 
   public static Command<Run> command() {
-    return Run.command("mosq", "Submit work to the cluster, look at the queue, steer it")
+    return Run.command("mosq", "Submit, monitor and control jobs")
         .details(
-            "Without a verb it shows yours at a glance: what runs, waits and failed, how far it"
-                + " is, and how long it takes still.",
-            "Ids are like alpha.17 (born at home alpha, its 17th), alpha.17-20, alpha.18.3 (element"
-                + " 3 of an array), alpha.18.1-10, last (the newest here), all.",
-            "In the place of an id there may be the name that --name gave: mosq cancel nightly is"
-                + " about all of yours that are called so, or the newest when all have ended. With"
-                + " -j any name will do, also one with a dot: mosq -j cancel v1.2.")
+            "Without a subcommand, mosq prints the same summary as 'mosq status'. Run 'mosq"
+                + " SUBCOMMAND --help' for the options of a subcommand.",
+            "A job ID such as alpha.17 is the 17th job submitted on node alpha, its home node. You"
+                + " can also give a range (alpha.17-20), an array task (alpha.18.3), a range of"
+                + " tasks (alpha.18.1-10), 'last' (your newest job) or 'all'.",
+            "A name set with --name can replace an ID. 'mosq cancel nightly' applies to all your"
+                + " unfinished jobs named nightly, or to the newest one if all have finished. Use"
+                + " -j for a name that contains a dot: 'mosq -j cancel v1.2'.",
+            SLURM)
         .options(Ids.BY_NAME)
-        .verbs(
+        .verbGroup(
+            "Common subcommands",
             List.of(
                 submit(),
-                list("list", "What waits").does(ListVerbs::waiting),
-                list("listall", "What waits and what runs").does(ListVerbs::all),
-                list("locallist", "What waits of this home").does(ListVerbs::waitingHere),
-                list("locallistall", "What waits and runs of this home").does(ListVerbs::allHere),
+                status(),
+                list("listall", "List pending and running jobs").alias("ls").does(ListVerbs::all),
                 show(),
-                history(),
-                share(),
                 logs(),
                 waiting(),
-                exec(),
-                ids("cancel", "Ends it, or takes it out of the queue")
-                    .alias("delete")
-                    .options(Steer.YES)
-                    .examples(
-                        "mosq cancel alpha.17", "mosq cancel alpha.18.1-10", "mosq cancel all")
-                    .does(Steer::cancel),
-                ids("hold", "Keeps it in the queue until released")
+                cancel(),
+                why(),
+                history()))
+        .verbGroup(
+            "Control jobs",
+            List.of(
+                ids("hold", "Keep pending jobs from starting")
                     .options(Steer.YES)
                     .examples("mosq hold alpha.17-20")
                     .does(Steer::hold),
-                ids("release", "Lets go what was held")
+                ids("release", "Allow held jobs to start")
                     .options(Steer.YES)
                     .examples("mosq release all")
                     .does(Steer::release),
-                ids("run", "Starts it now, whatever the load")
-                    .examples("mosq run alpha.17")
-                    .does(Steer::runNow),
+                retry(),
                 signal(),
-                priority(),
-                ids("advance", "Puts it first among those of its priority")
-                    .options(Steer.YES)
-                    .examples("mosq advance alpha.17")
-                    .does(Steer::advance),
-                ids("retard", "Puts it last among those of its priority")
-                    .options(Steer.YES)
-                    .examples("mosq retard alpha.17")
-                    .does(Steer::retard),
-                why(),
-                ids("retry", "Runs it again, in place")
-                    .options(Steer.FAILED, Steer.RUNNING, Steer.FOLLOWERS, Steer.YES)
-                    .examples(
-                        "mosq retry alpha.17",
-                        "mosq retry alpha.18 --failed",
-                        "mosq retry sim --followers")
-                    .does(Steer::retry)))
+                exec()))
+        .verbGroup("Change the queue order", queueOrder())
+        .verbGroup(
+            "Other listings",
+            List.of(
+                list("list", "List pending jobs").does(ListVerbs::waiting),
+                list("locallist", "List pending jobs submitted on this node")
+                    .does(ListVerbs::waitingHere),
+                list("locallistall", "List unfinished jobs submitted on this node")
+                    .does(ListVerbs::allHere),
+                share()))
         .examples(
-            "mosq submit -- gzip -9 big.tar",
-            "mosq submit -a 1-100%8 -m 2G -- sh -c './simulate $MOSEY_TASK'",
-            "mosq list",
-            "mosq logs -f last",
-            "mosq wait alpha.17 && echo well")
+            "mosq submit -- gzip -9 big.tar       # run a command on the best node",
+            "mosq ls                              # list pending and running jobs",
+            "mosq logs -f last                    # follow the newest job's output",
+            "mosq why alpha.17                    # explain why a job is pending",
+            "mosq cancel alpha.17")
         .does(Glance::run);
   }
 
+  private static List<Command<Run>> queueOrder() {
+    return List.of(
+        priority(),
+        ids("top", "Move jobs to the front of their priority level")
+            .hiddenAlias("advance")
+            .options(Steer.YES)
+            .examples("mosq top alpha.17")
+            .does(Steer::advance),
+        ids("bottom", "Move jobs to the back of their priority level")
+            .hiddenAlias("retard")
+            .options(Steer.YES)
+            .examples("mosq bottom alpha.17")
+            .does(Steer::retard),
+        ids("run", "Start pending jobs now, regardless of load")
+            .examples("mosq run alpha.17")
+            .does(Steer::runNow));
+  }
+
   private static Command<Run> submit() {
-    return Run.command("submit", "Gives work to the cluster and prints its id")
+    return SubmitOptions.addTo(Run.command("submit", "Submit a job and print its ID"))
         .details(
-            "The command runs with your environment, in your directory, on whichever node will"
-                + " finish it soonest, and only where that directory exists. Everything after the"
-                + " first word that is no option belongs to the command.",
-            "It has your umask and, within its node's hard limits, your soft limits of processor"
-                + " time, file, data, stack and core size, open files and address space.",
-            "With --script the file is kept as it is at that moment. It runs by its #! line, or by"
-                + " sh without one. Before its first command, lines like #MOSEY -c 4 --time-limit"
-                + " 2h are options; what is typed takes the place of the same option there, and of"
-                + " --env of the same variable.",
-            "A list for --each-line may have been saved on Windows; an empty line is no task. A"
-                + " line is a value: in the text of sh -c 'gzip {}' it is one word, whatever is in"
-                + " it, and where another language would read it as program text the submit is"
-                + " refused. With $MOSEY_ENTRY, unquoted, a shell makes several words of it. sh -c"
-                + " {} runs each line as a command.",
-            "A program sees MOSEY_ID, MOSEY_JOB, MOSEY_TASK, MOSEY_ENTRY, MOSEY_HOME, MOSEY_HOST,"
-                + " MOSEY_INCARNATION and MOSEY_CHECKPOINT_DIR.",
-            "With --in or --out it runs in a directory of its own, which holds what --in names and"
-                + " nothing else, and needs no directory that the nodes share. A relative name"
-                + " keeps its path there, an absolute one only its last part; a directory comes"
-                + " with all that is in it. When it has ended, what --out names goes to the"
-                + " directory that you were in, as if it had run there; where its home has no such"
-                + " directory it has failed, and mosq logs ID --to DIR brings it. A program that"
-                + " moves finds its input again as it was: what it needs of its own work belongs"
-                + " into its checkpoint.",
-            "What --notify names is told at least once, and tried several times. A command sees"
+            "The job runs on the node that is expected to finish it soonest, with your environment"
+                + " and in your current directory (see --files). Options end at the first argument"
+                + " that is not an option; the rest is the command.",
+            "Durations are written as 90, 90s, 5m, 2h or 1d, and sizes as 200M or 2G.",
+            "The job inherits your umask and, up to the node's hard limits, your soft limits on CPU"
+                + " time, file size, data size, stack size, core file size, open files and address"
+                + " space. Mosey sets MOSEY_ID, MOSEY_JOB, MOSEY_TASK, MOSEY_ENTRY, MOSEY_HOME,"
+                + " MOSEY_HOST, MOSEY_INCARNATION and MOSEY_CHECKPOINT_DIR.",
+            "--script copies the file at submission, so later edits do not affect the job. The"
+                + " script runs with the interpreter in its #! line, or with sh. Arguments for the"
+                + " script go after --. #SBATCH lines, and lines such as '#MOSEY -c 4 --time-limit"
+                + " 2h', before the first command set options. The command line overrides them,"
+                + " option by option, and variable by variable for --env.",
+            "--each-line accepts Windows line endings and skips empty lines. Each line is passed as"
+                + " one value: in sh -c 'gzip {}' it stays a single word, whatever it contains. The"
+                + " job is rejected if the line would be parsed as code in another language. An"
+                + " unquoted $MOSEY_ENTRY is split into words by the shell. To run each line as a"
+                + " command, use sh -c {}.",
+            "With --in or --out, the job runs in a private directory that contains only the --in"
+                + " files, so no shared directory is needed. Relative paths are kept, absolute"
+                + " paths are reduced to their last component, and directories are copied"
+                + " recursively. When the job finishes, the --out files are copied to the directory"
+                + " that you submitted from. If that directory does not exist on the home node, the"
+                + " job fails; fetch the files with 'mosq logs ID --to DIR'. A job that migrates"
+                + " with --move checkpoint or restart gets a fresh copy of its input, so it must"
+                + " keep intermediate results in its checkpoint.",
+            "A task that exceeds --time-limit or --idle-limit receives SIGTERM, then SIGKILL after"
+                + " --grace. It counts as failed, and an exit status of 0 is reported as 143.",
+            "On a terminal, --wait shows a progress bar and the estimated remaining time. --follow"
+                + " prints the job ID to stderr.",
+            "A --notify target is called at least once, with retries on failure. A command receives"
                 + " MOSEY_ID, MOSEY_JOB, MOSEY_STATE and MOSEY_EXIT.",
-            "Durations are like 90, 90s, 5m, 2h, 1d; sizes like 200M, 2G.")
+            SLURM)
         .operands(
-            Operand.maybe("COMMAND", Values.COMMAND, "What to run."),
-            Operand.any("ARG", Values.FILE, "Its arguments, taken as they are."))
-        .options(SubmitOptions.all())
+            Operand.maybe("COMMAND", Values.COMMAND, "The program to run."),
+            Operand.any("ARG", Values.FILE, "Arguments for the program, passed unchanged."))
         .takesCommandLine()
         .exits(
-            "0:taken in; with --wait or --follow as mosq wait",
-            "1:refused",
-            "2:wrong usage",
-            "3:no node could be reached")
+            "0:job accepted; with --wait or --follow, see 'mosq wait --help'",
+            "1:job rejected",
+            "2:usage error",
+            "3:no node is reachable")
         .examples(
-            "mosq submit -- make -j4",
+            "mosq submit -c 4 -m 8G -t 2h -- make -j4",
             "mosq submit -J sim -a 1-100 -- sh -c './sim --seed $MOSEY_TASK'",
-            "find . -name '*.wav' -print0 | mosq submit -0 --each-line - -- flac {}",
             "mosq submit --after last -- ./report",
+            "mosq submit --script job.sh          # reads #SBATCH lines, like sbatch",
+            "find . -name '*.wav' -print0 | mosq submit -0 --each-line - -- flac {}",
             "mosq submit --need gpu=2 --where ssd -- ./train",
-            "mosq submit --script job.sh -- first second",
             "mosq submit --in model.dat --out 'result*.csv' -- /opt/sim/run model.dat",
-            "mosq submit --after last --notify 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann' --"
-                + " ./report",
+            "mosq submit --notify 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann' -- ./report",
             "mosq submit --jar work.jar --class org.example.Work -- 1000",
-            "mosq submit --wait --timeout 10m -- ./test && echo well")
+            "mosq submit --wait --timeout 10m -- ./test && echo passed")
         .does(Submit::run);
+  }
+
+  private static Command<Run> status() {
+    return Run.command("status", "Summarize your running, pending and failed jobs")
+        .details("The summary includes each job's progress and estimated remaining time.")
+        .operands(Operand.any("ID", Values.ID, "Jobs to show in detail, as 'mosq show' does."))
+        .options(Ids.BY_NAME)
+        .examples("mosq status", "mosq status alpha.17")
+        .does(run -> run.in().operands().isEmpty() ? Glance.run(run) : Show.show(run));
   }
 
   private static Command<Run> list(String name, String summary) {
     return Run.command(name, summary)
         .details(
-            "PID is the id, PRI is RUN while it runs. An array is one row; --elements opens it."
-                + " With ids only these are listed, whatever their state.")
-        .operands(Operand.any("ID", Values.ID, "Only these."))
+            "The PID column is the job ID. PRI is the priority, or RUN for a running job. An array"
+                + " takes one row unless you add --elements.")
+        .operands(Operand.any("ID", Values.ID, "Jobs to list, whatever their state."))
         .options(LISTS)
         .examples(
             "mosq " + name,
@@ -167,19 +196,40 @@ public final class Mosq {
   }
 
   private static Command<Run> ids(String name, String summary) {
-    return Run.command(name, summary)
-        .operands(Operand.some("ID", Values.ID, "Jobs, ranges, elements, names, last or all."))
-        .options(Ids.BY_NAME);
+    return Run.command(name, summary).operands(JOBS).options(Ids.BY_NAME);
+  }
+
+  private static Command<Run> cancel() {
+    return ids("cancel", "Cancel pending or running jobs")
+        .alias("kill", "delete")
+        .takesWithDash(Steer::isDashedSignal)
+        .details(
+            "A running job receives SIGTERM, and SIGKILL when its grace period (--grace at"
+                + " submission) expires. To send another signal, use 'mosq signal'.")
+        .options(Steer.YES)
+        .examples("mosq cancel alpha.17", "mosq cancel alpha.18.1-10", "mosq cancel all")
+        .does(Steer::cancel);
+  }
+
+  private static Command<Run> retry() {
+    return ids("retry", "Run finished jobs again under the same ID")
+        .options(Steer.FAILED, Steer.RUNNING, Steer.FOLLOWERS, Steer.YES)
+        .examples(
+            "mosq retry alpha.17", "mosq retry alpha.18 --failed", "mosq retry sim --followers")
+        .does(Steer::retry);
   }
 
   private static Command<Run> show() {
-    return ids("show", "One job whole: state, home, host, lease, times, moves, exit")
+    return ids("show", "Show the details of jobs")
+        .details(
+            "The details include the state, home node, host, lease, times, migrations and exit"
+                + " status.")
         .examples("mosq show last", "mosq show alpha.17 -o json")
         .does(Show::show);
   }
 
   private static Command<Run> history() {
-    return Run.command("history", "What has ended")
+    return Run.command("history", "List finished jobs")
         .options(
             History.SINCE,
             History.UNTIL,
@@ -196,30 +246,31 @@ public final class Mosq {
   }
 
   private static Command<Run> share() {
-    return Run.command("share", "What users have used of late: who has used least is next")
+    return Run.command("share", "Show each user's fair-share usage and limits")
         .details(
-            "USED is core time over the whole cluster, SHARE the part of what all have used,"
-                + " RUNNING the cores that a user has now. What was used counts half after an hour"
-                + " (setting mosd.books.share-half-life), so that users take turns. Priority comes"
-                + " before that, and age after it. LIMITS is what a user may have at once, over all"
-                + " homes (settings mosd.books.each-user and mosd.books.users).")
+            "Jobs start in order of priority, then the user with the lowest recent usage, then"
+                + " submission time. Usage decays with a half-life of one hour (setting"
+                + " mosd.books.share-half-life).",
+            "USED is recent core time across the cluster, SHARE is the user's part of the total,"
+                + " and RUNNING is the number of cores in use now. LIMITS shows the user's"
+                + " cluster-wide limits (settings mosd.books.each-user and mosd.books.users).")
         .examples("mosq share", "mosq share -o json")
         .does(ShareVerb::run);
   }
 
   private static Command<Run> logs() {
-    return Run.command("logs", "Its output, complete and in order whatever it moved through")
+    return Run.command("logs", "Print a job's output")
         .details(
-            "What it wrote on its standard error comes on yours: behind its output, or with -f as"
-                + " it is written.")
-        .operands(Operand.one("ID", Values.ID, "A job, an element, a name, or last."))
+            "The output is complete and in order, even if the job migrated. The job's stderr is"
+                + " printed to stderr after its stdout, or interleaved with it when you use -f.")
+        .operands(Operand.one("ID", Values.ID, "A job, an array task, a job name or 'last'."))
         .options(Ids.BY_NAME, Logs.FOLLOW, Logs.STDERR, Logs.TAIL, Logs.ATTEMPT, Logs.TO)
         .examples("mosq logs last", "mosq logs -f alpha.17", "mosq logs alpha.18 --to results")
         .does(Logs::run);
   }
 
   private static Command<Run> waiting() {
-    return ids("wait", "Waits until all have ended")
+    return ids("wait", "Wait for jobs to finish")
         .options(Waiting.TIMEOUT)
         .exits(WAIT_EXITS)
         .examples("mosq wait last", "mosq wait alpha.17-20 --timeout 1h")
@@ -227,16 +278,15 @@ public final class Mosq {
   }
 
   private static Command<Run> exec() {
-    return Run.command("exec", "Runs a command beside a process: to see why it hangs")
+    return Run.command("exec", "Run a command next to a running task, to debug it")
         .details(
-            "The command runs at once on the same node, in the directory that the process is in now"
-                + " and with its environment, and has your terminal. Its exit status is that of"
-                + " mosq.")
+            "The command starts immediately on the task's node, with the task's current directory"
+                + " and environment, and is attached to your terminal.")
         .operands(
-            Operand.one("ID", Values.ID, "A process that runs."),
-            Operand.some("COMMAND", Values.COMMAND, "The program and its arguments, as they are."))
+            Operand.one("ID", Values.ID, "A running job or array task."),
+            Operand.some("COMMAND", Values.COMMAND, "The program to run and its arguments."))
         .takesCommandLine()
-        .exits("0-255:the program's", "125:Mosey could not run it")
+        .exits("0-255:the command's exit status", "125:Mosey could not run the command")
         .examples(
             "mosq exec alpha.17 -- ls -l",
             "mosq exec last -- sh",
@@ -245,32 +295,35 @@ public final class Mosq {
   }
 
   private static Command<Run> signal() {
-    return Run.command("signal", "Sends a signal to what runs")
+    return Run.command("signal", "Send a signal to running jobs")
         .operands(
             Operand.one(
-                "SIG", Values.words("TERM", "USR1", "USR2", "HUP", "INT"), "Its name or number."),
-            Operand.some("ID", Values.ID, "To whom."))
+                "SIG",
+                Values.words("TERM", "USR1", "USR2", "HUP", "INT"),
+                "A signal name or number."),
+            JOBS)
         .options(Steer.YES, Ids.BY_NAME)
         .examples("mosq signal USR1 alpha.17")
         .does(Steer::signal);
   }
 
   private static Command<Run> priority() {
-    return Run.command("cngpri", "Changes the priority: lower runs sooner")
-        .operands(
-            Operand.one("PRI", Values.ANY, "The new priority, from 0."),
-            Operand.some("ID", Values.ID, "Of which."))
+    return Run.command("priority", "Set the priority of jobs; lower starts sooner")
+        .hiddenAlias("cngpri")
+        .operands(Operand.one("PRI", Values.ANY, "The new priority, 0 or higher."), JOBS)
         .options(Steer.YES, Ids.BY_NAME)
-        .examples("mosq cngpri 10 alpha.17")
+        .examples("mosq priority 10 alpha.17")
         .does(Steer::changePriority);
   }
 
   private static Command<Run> why() {
-    return Run.command("why", "Why it waits, where it could run, why it moved, stayed or ended")
-        .details("With the figures that decided. Without an id: why the queue stands.")
+    return Run.command("why", "Explain why a job is pending, migrated or failed")
+        .details(
+            "The answer includes the figures behind the decision. Without an ID, mosq explains why"
+                + " pending jobs are not starting.")
         .operands(
-            Operand.maybe("ID", Values.ID, "A job or element."),
-            Operand.maybe("NODE", Values.NODE, "Why not there."))
+            Operand.maybe("ID", Values.ID, "A job or array task."),
+            Operand.maybe("NODE", Values.NODE, "A node, to see why the job is not running there."))
         .options(Ids.BY_NAME)
         .examples("mosq why", "mosq why alpha.17", "mosq why alpha.17 beta")
         .does(Show::why);

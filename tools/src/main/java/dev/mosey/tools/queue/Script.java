@@ -78,13 +78,13 @@ final class Script {
       Script script = new Script(named, typed, SavedText.plain(saved));
       String text = new String(script.content, StandardCharsets.UTF_8);
       if (text.isBlank()) {
-        throw Failure.refused("'" + named + "' is empty: there is nothing to run", null);
+        throw Failure.refused("'" + named + "' is empty: nothing to run", null);
       }
       script.sayMixedEnds(saved);
       script.readLines(text.split("\n"));
       return script;
     } catch (NotText unclear) {
-      throw file.refusal(unclear, "a program is a command: mosq submit -- ./program");
+      throw file.refusal(unclear, "submit a binary without --script: mosq submit -- ./program");
     }
   }
 
@@ -94,7 +94,8 @@ final class Script {
     int windows = bytes.indexOf("\r\n");
     if (windows >= 0 && Pattern.compile("(?<!\r)\n").matcher(bytes).find()) {
       long line = bytes.substring(0, windows).chars().filter(c -> c == '\n').count() + 1;
-      typed.note(named + ":" + line + ": ends as in Windows; now all lines end as in Unix");
+      typed.note(
+          named + ":" + line + ": mixed line endings; converted Windows line endings to Unix");
     }
   }
 
@@ -105,7 +106,7 @@ final class Script {
       Matcher mark = OPTIONS.matcher(line);
       boolean marked = mark.matches();
       if (marked && begun) {
-        typed.note(named + ":" + (i + 1) + ": no option, since it stands behind the first command");
+        typed.note(named + ":" + (i + 1) + ": ignoring options after the first command");
         return;
       }
       if (marked) {
@@ -117,7 +118,8 @@ final class Script {
         }
       } else if (!begun && OPTIONS.matcher(line.strip()).matches()) {
         String which = line.strip().startsWith(MARK) ? MARK : SLURM_MARK;
-        typed.note(named + ":" + (i + 1) + ": no option, since there is space before " + which);
+        typed.note(
+            named + ":" + (i + 1) + ": ignoring options because of whitespace before " + which);
       }
       begun |= !line.isBlank() && !line.strip().startsWith("#");
     }
@@ -133,17 +135,18 @@ final class Script {
       throw at(number, wrong);
     }
     if (!options.operands().isEmpty()) {
-      throw at(number, Failure.usage("'" + options.operand() + "' is no option", null));
+      throw at(number, Failure.usage("'" + options.operand() + "' is not an option", null));
     }
     for (Option option : options.values().keySet()) {
       if (TYPED_ONLY.contains(option) || Common.ALL.contains(option)) {
         throw at(
             number,
-            Failure.usage(option.name() + " can't stand in a script", "it is for who submits it"));
+            Failure.usage(
+                option.name() + " cannot be used in a script", "give it on the command line"));
       }
       boolean once = !option.repeats() && !option.isFlag();
       if (once && lines.stream().anyMatch(each -> each.options().has(option))) {
-        throw at(number, Failure.usage(option.name() + " was given twice", null));
+        throw at(number, Failure.usage(option.name() + " was given more than once", null));
       }
     }
     lines.add(new Line(number, options));
@@ -154,7 +157,7 @@ final class Script {
     try {
       List<String> rest = options.read(words(line));
       if (!rest.isEmpty()) {
-        throw Failure.usage("'" + rest.getFirst() + "' is no option", null);
+        throw Failure.usage("'" + rest.getFirst() + "' is not an option", null);
       }
     } catch (Failure wrong) {
       throw at(number, wrong);
@@ -175,7 +178,7 @@ final class Script {
       slurm.complete(typed.client());
       List<String> over = slurm.passedOver();
       if (!over.isEmpty()) {
-        typed.note("passed over, for it means nothing here: " + String.join(" ", over));
+        typed.note("ignoring options that have no effect in Mosey: " + String.join(" ", over));
       }
     }
     return this;
@@ -241,8 +244,8 @@ final class Script {
       String sign = quote == 0 ? Typeset.sign(c) : null;
       if (sign != null && (word == null || Character.isSpaceChar(c))) {
         throw Failure.usage(
-            "there is " + sign + " at '" + line.substring(i).strip() + "'",
-            "type it anew; what is meant so stands in plain quotes");
+            "found " + sign + " at '" + line.substring(i).strip() + "'",
+            "retype it in ASCII, or put it in straight quotes if it is intended");
       }
       word = word == null ? new StringBuilder() : word;
       if (c == '\\' && quote != '\'' && i + 1 < line.length()) {
@@ -256,7 +259,7 @@ final class Script {
       }
     }
     if (quote != 0) {
-      throw Failure.usage("a closing " + quote + " is missing", null);
+      throw Failure.usage("missing closing " + quote, null);
     }
     if (word != null) {
       words.add(word.toString());

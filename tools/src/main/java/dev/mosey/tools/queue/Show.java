@@ -72,7 +72,7 @@ final class Show {
         "expected",
         Double.isNaN(expected)
             ? null
-            : "memory " + Units.size(expected) + " for each task, as others of it have used");
+            : "memory " + Units.size(expected) + " per task, based on the array's earlier tasks");
     line(run, "time limit", duration(json.number("time_limit_seconds")));
     line(run, "where", String.join(", ", json.texts("where")));
     line(run, "array", json.text("array"));
@@ -200,11 +200,11 @@ final class Show {
   private static void printWhy(Run run, JsonValue why) {
     List<JsonValue> homes = why.get("homes").items();
     for (JsonValue each : homes.isEmpty() ? List.of(why) : homes) {
-      String reason = each.text("reason", "nothing is known");
+      String reason = each.text("reason", "no information available");
       run.out().println(Table.printable(run.local(each.text("summary", reason))));
     }
     for (String away : why.texts("incomplete")) {
-      run.out().println(Table.printable(away) + " does not answer");
+      run.out().println(Table.printable(away) + " is unreachable");
     }
     Table table = new Table().column("NODE").column("COULD").column("WHY").whole();
     for (JsonValue node : why.get("nodes").items()) {

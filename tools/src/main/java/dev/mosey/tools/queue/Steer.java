@@ -14,13 +14,15 @@ import java.util.Locale;
 
 /** The verbs that change jobs. */
 public final class Steer {
-  static final Option YES = Option.flag("-y, --yes", "Does not ask before doing it to all.");
-  static final Option FAILED = Option.flag("--failed", "Of an array, only what did not end well.");
+  static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
+  static final Option FAILED =
+      Option.flag("--failed", "Retry only the array tasks that did not succeed.");
 
-  static final Option RUNNING = Option.flag("--running", "Also what runs: it is ended first.");
+  static final Option RUNNING = Option.flag("--running", "Also kill and restart running tasks.");
 
   static final Option FOLLOWERS =
-      Option.flag("--followers", "And the jobs that were cancelled because it had failed.");
+      Option.flag(
+          "--followers", "Also retry jobs that were cancelled because they depended on these.");
 
   private static final String LIVE = "scope=cluster";
   private static final int PRIORITY_MOST = 1_000_000;
@@ -34,6 +36,12 @@ public final class Steer {
   private Steer() {}
 
   static int cancel(Run run) {
+    String first = run.in().operand();
+    if (first.matches("-\\d+") || isDashedSignal(first)) {
+      throw Failure.usage(
+          "cancel does not take a signal: '" + first + "'",
+          "omit the signal, or run 'mosq signal " + first.substring(1) + " ID'");
+    }
     return each(run, run.in().operands(), "cancel", null, true, LIVE);
   }
 
@@ -66,7 +74,7 @@ public final class Steer {
     }
     List<String> ids = Ids.resolve(run, run.in().operands(), true, all);
     if (run.in().operands().contains("all")) {
-      confirm(run, "retry all of yours?");
+      confirm(run, "retry all your jobs?");
     }
     if (run.in().has(FOLLOWERS)) {
       ids.addAll(Followers.of(run, ids));
@@ -90,9 +98,9 @@ public final class Steer {
     if (priority < 0 || priority > PRIORITY_MOST) {
       throw Failure.usage(
           priority < 0
-              ? "'" + typed + "' is not a priority"
-              : "a priority is from 0 to " + PRIORITY_MOST + ", was '" + typed + "'",
-          "it comes first: mosq cngpri 10 alpha.17");
+              ? "invalid priority '" + typed + "'"
+              : "invalid priority '" + typed + "': expected 0 to " + PRIORITY_MOST,
+          "put the priority first: mosq priority 10 alpha.17");
     }
     JsonValue body = new JsonValue.Members().put("priority", priority);
     List<String> operands = run.in().operands();
@@ -136,13 +144,13 @@ public final class Steer {
       // said below
     }
     throw Failure.usage(
-        "'" + typed + "' is not a signal", "it comes first: mosq signal USR1 alpha.17");
+        "unknown signal '" + typed + "'", "put the signal first: mosq signal USR1 alpha.17");
   }
 
   private static int each(
       Run run, List<String> typed, String verb, JsonValue body, boolean ranges, String all) {
     if (typed.contains("all")) {
-      confirm(run, verb + " all of yours?");
+      confirm(run, "apply '" + run.in().command().name() + "' to all your jobs?");
     }
     return to(run, Ids.resolve(run, typed, ranges, all), verb, body);
   }
@@ -183,7 +191,7 @@ public final class Steer {
       return message.startsWith(id) ? message : id + ": " + message;
     }
     if (verb.equals("cancel") && !new JobText(answer).ended()) {
-      return id + " is being cancelled: it is told to end, and killed after its --grace";
+      return id + " is being cancelled: SIGTERM now, SIGKILL after the grace period";
     }
     String state = answer.text("state", "");
     String priority = answer.text("priority");
@@ -208,7 +216,7 @@ public final class Steer {
     }
     String word = answer.toString().strip().toLowerCase(Locale.ROOT);
     if (!word.equals("y") && !word.equals("yes")) {
-      throw Failure.refused("nothing was done", null);
+      throw Failure.refused("not confirmed; nothing was changed", null);
     }
   }
 }

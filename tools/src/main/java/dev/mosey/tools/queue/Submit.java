@@ -131,7 +131,7 @@ public final class Submit {
       case QUIET, TABLE, WIDE -> run.out().println(id);
     }
     if (result.isTrue("repeated") && run.mode().forPeople()) {
-      run.note(id + " had been taken before with this key");
+      run.note(id + " was already submitted with this --key");
     }
     sayNote(result);
   }
@@ -155,34 +155,36 @@ public final class Submit {
   private void checkCombination() {
     if (in.has(JAR) != in.has(CLASS)) {
       throw Failure.usage(
-          "--jar FILE and --class NAME belong together", "mosq submit --jar a.jar --class x.Y");
+          "--jar and --class must be used together",
+          "for example: mosq submit --jar a.jar --class x.Y");
     }
     if (in.has(JAR) && in.has(SCRIPT)) {
-      throw Failure.usage("--jar and --script exclude each other", null);
+      throw Failure.usage("--jar cannot be combined with --script", null);
     }
     if (!in.has(JAR) && (in.operands().isEmpty() || in.operands().getFirst().isEmpty())) {
-      throw Failure.usage("no command was given", "put it last: mosq submit -- gzip -9 file.tar");
+      throw Failure.usage(
+          "no command given", "put the command last: mosq submit -- gzip -9 file.tar");
     }
     if (in.has(Waiting.TIMEOUT) && !in.has(WAIT) && !in.has(FOLLOW)) {
       throw Failure.usage(
-          "--timeout ends waiting, so it needs --wait or --follow",
-          "--time-limit ends the program");
+          "--timeout requires --wait or --follow", "use --time-limit to limit the job's run time");
     }
     if (in.has(DRY_RUN) && (in.has(WAIT) || in.has(FOLLOW))) {
       throw Failure.usage(
-          "--dry-run and " + (in.has(WAIT) ? "--wait" : "--follow") + " exclude each other",
-          "a dry run submits nothing");
+          "--dry-run cannot be combined with " + (in.has(WAIT) ? "--wait" : "--follow"),
+          "a dry run does not submit a job to wait for");
     }
     for (Option several : List.of(ARRAY, EACH_LINE, EACH)) {
       if (in.has(FOLLOW) && in.has(several)) {
         throw Failure.usage(
-            "--follow and " + several.name() + " exclude each other",
-            "use --wait, then mosq logs ID.N");
+            "--follow cannot be combined with " + several.name(),
+            "use --wait, then 'mosq logs ID.N'");
       }
     }
     if (in.has(NULL) && !in.has(EACH_LINE) && !in.has(EACH)) {
       throw Failure.usage(
-          "--null is about the list of --each-line", "it is read as find -print0 writes one");
+          "--null requires --each-line or --each",
+          "for example: find . -print0 | mosq submit -0 --each-line - -- gzip {}");
     }
     List<String> readers =
         Stream.concat(
@@ -192,17 +194,17 @@ public final class Submit {
                 SubmittedTasks.readsInput(in) ? Stream.of(EACH.name()) : Stream.of())
             .toList();
     if (readers.size() > 1) {
-      throw Failure.usage(
-          String.join(" and ", readers) + " can't both read your standard input", null);
+      throw Failure.usage(String.join(" and ", readers) + " cannot both read stdin", null);
     }
     if (in.has(REQUIRE_OUT) && !in.has(OUT)) {
       throw Failure.usage(
-          "--require-out needs --out", "--out 'result*.csv' names what must be there");
+          "--require-out requires --out", "name the expected files, e.g. --out 'result*.csv'");
     }
     if (in.has(JAR) && (in.has(IN) || in.has(OUT))) {
       throw Failure.usage(
-          (in.has(IN) ? "--in" : "--out") + " is for commands: a java program has no directory",
-          "put what it reads into its jar");
+          (in.has(IN) ? "--in" : "--out")
+              + " cannot be combined with --jar: a Java job has no working directory",
+          "package the input files in the jar");
     }
     checkName();
   }
@@ -215,7 +217,8 @@ public final class Submit {
           "--name must be one line of at most " + NAME_MOST + " printable characters", null);
     }
     if (in.has(JAR) && "checkpoint".equals(in.text(MOVE))) {
-      throw Failure.usage("a java program moves live: --move checkpoint is for commands", null);
+      throw Failure.usage(
+          "--move checkpoint cannot be combined with --jar: Java jobs migrate live", null);
     }
   }
 
@@ -229,7 +232,7 @@ public final class Submit {
     boolean plain = given.chars().allMatch(c -> c > ' ' && c <= '~');
     if (given.isEmpty() || given.length() > KEY_MOST || !plain) {
       throw Failure.usage(
-          "--key must be 1 to " + KEY_MOST + " letters, digits and signs, without spaces", null);
+          "--key must be 1 to " + KEY_MOST + " printable ASCII characters without spaces", null);
     }
     return given;
   }
@@ -294,13 +297,15 @@ public final class Submit {
     double times = number(typed.startsWith("x") ? typed.substring(1) : typed);
     if (!(times > 1 && times <= RETRY_MEMORY_MOST)) {
       throw Failure.usage(
-          "--retry-memory must be more than x1 and up to x100, was '" + typed + "'",
-          "x2 asks for twice as much each time");
+          "invalid value '"
+              + typed
+              + "' for --retry-memory: expected a factor above x1, up to x100",
+          "use x2 to double the memory on each retry");
     }
     if (!in.has(MEMORY) || !in.has(RETRIES)) {
       throw Failure.usage(
-          "--retry-memory needs --memory and --retries",
-          "--memory 4G --retries 3 --retry-memory x2");
+          "--retry-memory requires --memory and --retries",
+          "for example: --memory 4G --retries 3 --retry-memory x2");
     }
     return times;
   }
@@ -311,7 +316,9 @@ public final class Submit {
       double cores = number(in.text(CORES));
       if (!(cores > 0 && cores <= 1e6)) {
         throw Failure.usage(
-            "--cores must be a number above 0 and up to 1000000, was '" + in.text(CORES) + "'",
+            "invalid value '"
+                + in.text(CORES)
+                + "' for --cores: expected a number above 0, up to 1000000",
             null);
       }
       resources.put("cores", cores);
@@ -319,7 +326,7 @@ public final class Submit {
     if (in.has(MEMORY)) {
       double memory = Units.megabytes("--memory", in.text(MEMORY));
       if (memory == 0) {
-        throw Failure.usage("--memory must be more than 0", "leave it out: any node will do then");
+        throw Failure.usage("--memory must be greater than 0", "omit --memory to run on any node");
       }
       resources.put("memory_mb", memory);
       run.noteIfAny(Units.doubt("--memory", in.text(MEMORY)));
@@ -329,11 +336,12 @@ public final class Submit {
       String name = equals < 0 ? need : need.substring(0, equals);
       double amount = equals < 0 ? 1 : number(need.substring(equals + 1));
       if (name.equals("cores") || name.equals("memory_mb")) {
-        throw Failure.usage("--need is for what nodes name themselves", "see --cores and --memory");
+        throw Failure.usage("--need cannot request " + name, "use --cores or --memory");
       }
       if (name.isEmpty() || !(amount > 0 && amount <= 1e12)) {
         throw Failure.usage(
-            "--need must be NAME or NAME=N, was '" + need + "'", "features shows what nodes have");
+            "invalid value '" + need + "' for --need: expected NAME or NAME=N",
+            "run 'features' to list each node's resources");
       }
       resources.put(name, amount);
     }
@@ -360,7 +368,8 @@ public final class Submit {
   private Double timeLimit() {
     Double limit = seconds(TIME_LIMIT);
     if (limit != null && limit == 0) {
-      throw Failure.usage("--time-limit must be more than 0", "leave it out: it may take its time");
+      throw Failure.usage(
+          "--time-limit must be greater than 0", "omit --time-limit to run without a limit");
     }
     return limit;
   }
@@ -369,7 +378,8 @@ public final class Submit {
     Double time = seconds(option);
     if (time != null && time < 1) {
       throw Failure.usage(
-          option.name() + " must be 1s or more, was '" + in.text(option) + "'", null);
+          "invalid value '" + in.text(option) + "' for " + option.name() + ": expected at least 1s",
+          null);
     }
     return time;
   }
@@ -394,7 +404,7 @@ public final class Submit {
       }
     }
     if (in.has(option) && words.isEmpty()) {
-      throw Failure.usage(option.name() + " needs a value: " + option.label(), null);
+      throw Failure.usage(option.name() + " requires a value: " + option.label(), null);
     }
     return words;
   }

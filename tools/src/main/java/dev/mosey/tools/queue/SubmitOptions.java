@@ -1,145 +1,145 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
+import dev.mosey.tools.Run;
 
 /** What {@code mosq submit} can be told. */
 public final class SubmitOptions {
-  static final Option NAME = Option.value("-J, --name", "NAME", "Its name in lists.");
+  static final Option NAME = Option.value("-J, --name", "NAME", "Name the job.");
   static final Option PRIORITY =
-      Option.value("-p, --priority", "N", "Lower runs sooner: 0 is urgent, 50 the default.");
-  static final Option CORES = Option.value("-c, --cores", "N", "Cores for each task; 1.");
+      Option.value("-p, --priority", "N", "Set the priority; lower starts sooner (default: 50).");
+  static final Option CORES =
+      Option.value("-c, --cores", "N", "Request N cores per task (default: 1).");
   static final Option MEMORY =
-      Option.value("-m, --memory", "SIZE", "Memory for each task, like 2G.");
+      Option.value("-m, --memory", "SIZE", "Request memory per task, e.g. 2G.");
   static final Option ARRAY =
       Option.value(
           "-a, --array",
           "RANGE",
-          "One task for each index of FIRST-LAST[:STEP][%MAX], or of a list like 1,5,7-9; MAX run"
-              + " at a time, without it as many as there is room for. {} in the arguments becomes"
-              + " the index, as $MOSEY_TASK is, unless the command is one like find that has its"
-              + " own {}. Beside a list of inputs %MAX stands alone.");
+          "Run one task per index of FIRST-LAST[:STEP][%MAX] or of a list such as 1,5,7-9. %MAX"
+              + " limits how many run at once, and can be given alone with --each or --each-line."
+              + " The index is in $MOSEY_TASK and replaces {} in the arguments, except for commands"
+              + " such as find that use {} themselves.");
   static final Option EACH_LINE =
       Option.value(
               "--each-line",
               "FILE",
-              "One task for each line of FILE (- is standard input); {} in the arguments becomes"
-                  + " the line, which is also $MOSEY_ENTRY.")
+              "Run one task per line of FILE (- for stdin). The line is in $MOSEY_ENTRY and"
+                  + " replaces {} in the arguments.")
           .of(Values.FILE);
   static final Option NULL =
       Option.flag(
-          "-0, --null", "The entries of --each-line end with zero bytes, as of find -print0.");
+          "-0, --null",
+          "Read NUL-terminated entries instead of lines, as written by find -print0.");
   static final Option EACH =
       Option.flag(
           "--each",
-          "One task for each value behind ::: at the end of the command, as GNU parallel has it:"
-              + " also :::+, :::: and ::::+ with files, or the lines of standard input. In the"
-              + " arguments {} becomes the value, {.} without its ending, {/} without its"
-              + " directory, {//} its directory, {/.} its bare name, {2} that of the second :::,"
-              + " {#} the number of the task.");
+          "Run one task per value after ::: at the end of the command, or per line of stdin, as GNU"
+              + " parallel does; :::+, :::: and ::::+ also work. Placeholders: {} the value, {.}"
+              + " without its extension, {/} its base name, {//} its directory, {/.} its base name"
+              + " without extension, {2} the value from the second :::, {#} the task number.");
   static final Option CHUNK =
       Option.value(
           "--chunk",
           "N",
-          "A task gets up to N values one after the other, fewer towards the end: {} becomes all of"
-              + " them, {1} the first and {-1} the last; other marks as with --each.");
+          "Give each task up to N consecutive values; chunks get smaller toward the end. {} expands"
+              + " to all values of the chunk, {1} to the first and {-1} to the last. Other"
+              + " placeholders work as with --each.");
   static final Option AFTER =
-      Option.value("--after", "ID,..", "Only when these have ended well; else it is cancelled.")
+      Option.value("--after", "ID,..", "Start after these jobs succeed; cancel if one fails.")
           .many()
           .of(Values.ID);
   static final Option AFTER_ANY =
-      Option.value("--after-any", "ID,..", "Only when these have ended, well or not.")
+      Option.value("--after-any", "ID,..", "Start after these jobs finish, even if they fail.")
           .many()
           .of(Values.ID);
   static final Option AFTER_EACH =
-      Option.value("--after-each", "ID", "Each task after the same task of that array.")
+      Option.value(
+              "--after-each",
+              "ID",
+              "Start each task after the task with the same index in that array.")
           .of(Values.ID);
   static final Option BEGIN =
       Option.value(
           "--begin",
-          "TIME",
-          "Not before: +D (a duration), HH:MM, YYYY-MM-DD[THH:MM[:SS]], or in UTC with Z.");
+          "WHEN",
+          "Do not start before WHEN: +DURATION, HH:MM or YYYY-MM-DD[THH:MM[:SS]]. Append Z for"
+              + " UTC.");
   static final Option TIME_LIMIT =
-      Option.value(
-          "-t, --time-limit",
-          "D",
-          "Ended after this time: SIGTERM, then SIGKILL. It has failed then, and a status of 0"
-              + " becomes 143.");
+      Option.value("-t, --time-limit", "TIME", "Kill and fail a task that runs longer than this.");
   static final Option IDLE_LIMIT =
       Option.value(
           "--idle-limit",
-          "D",
-          "Ended in the same way when it has neither computed nor written for so long.");
+          "TIME",
+          "Kill and fail a task that neither uses CPU nor writes output for this long.");
   static final Option RETRIES =
-      Option.value("--retries", "N", "Run again so often when it fails by itself.");
+      Option.value("--retries", "N", "Retry a failed task up to N times.");
   static final Option RETRY_MEMORY =
       Option.value(
-          "--retry-memory",
-          "xN",
-          "Each time it is run again it asks for N times as much memory as the time before, like"
-              + " x2.");
+          "--retry-memory", "xN", "Multiply the memory request by N on each retry, e.g. x2.");
   static final Option ENV =
-      Option.value("--env", "K=V", "Sets a variable of its environment.").many();
+      Option.value("--env", "NAME=VALUE", "Set an environment variable for the job.").many();
   static final Option EXPORT =
       Option.value(
-          "--export", "WHAT", "Your environment: all (default), none, or NAME,.. of these only.");
+          "--export",
+          "VARS",
+          "Choose which of your environment variables the job gets: all (default), none, or a list"
+              + " of names.");
   static final Option CWD =
-      Option.value("--cwd", "DIR", "Its working directory; where you are by default.")
+      Option.value("--cwd", "DIR", "Run in DIR (default: the current directory).")
           .of(Values.DIRECTORY);
   static final Option STDIN =
-      Option.value("--stdin", "FILE", "Its standard input, kept at submit (- is yours).")
+      Option.value(
+              "--stdin",
+              "FILE",
+              "Copy FILE (- for stdin) at submission and use it as the job's stdin.")
           .of(Values.FILE);
   static final Option STDOUT =
       Option.value(
               "--stdout",
               "FILE",
-              "Its output is copied there at its home in the end; %j is the job's id, %t the index"
-                  + " of an array's task, which is added as .INDEX where there is no %t.")
+              "Copy the job's stdout to FILE on the home node when the job finishes. %j is the job"
+                  + " ID and %t the array index; without %t, array tasks write to FILE.INDEX.")
           .of(Values.FILE);
   static final Option STDERR =
-      Option.value("--stderr", "FILE", "The same for its standard error.").of(Values.FILE);
+      Option.value("--stderr", "FILE", "Like --stdout, for stderr.").of(Values.FILE);
   static final Option PROGRESS =
       Option.value(
           "--progress",
           "REGEX",
-          "How far it is, from what it prints: one group for the per cent, or two for what is done"
-              + " and for all; ready-made: blender, ffmpeg, rsync.");
+          "Read the job's progress from its output. REGEX has one group (percent) or two (done,"
+              + " total). Presets: blender, ffmpeg, rsync.");
   static final Option IN =
       Option.value(
               "--in",
               "FILE",
-              "A file or directory that it finds in a directory of its own, wherever it runs; kept"
-                  + " at submit.")
+              "Copy a file or directory, as it is at submission, into the job's private directory.")
           .many()
           .of(Values.FILE);
   static final Option OUT =
       Option.value(
               "--out",
               "GLOB",
-              "Brought back from that directory when it has ended: a name, or a pattern like"
+              "Copy matching files back from the private directory when the job finishes, e.g."
                   + " 'plots/*.png'.")
           .many();
   static final Option REQUIRE_OUT =
-      Option.flag(
-          "--require-out", "It has failed when one of these patterns names nothing in the end.");
+      Option.flag("--require-out", "Fail the job if an --out pattern matches no file.");
   static final Option NOTIFY =
       Option.value(
           "--notify",
           "CMD|URL",
-          "Told when all of it has ended: a command that its home runs, or an address to which the"
-              + " job is posted as JSON.");
+          "When the whole job finishes, run CMD on the home node, or POST the job to URL as JSON.");
   static final Option ON =
-      Option.value("--on", "NODE,..", "Only on these nodes.").many().of(Values.NODE);
+      Option.value("--on", "NODE,..", "Run only on these nodes.").many().of(Values.NODE);
   static final Option NOT =
-      Option.value("--not", "NODE,..", "Never on these nodes.").many().of(Values.NODE);
+      Option.value("--not", "NODE,..", "Never run on these nodes.").many().of(Values.NODE);
   static final Option NEED =
-      Option.value(
-              "--need",
-              "NAME[=N],..",
-              "So much of what nodes have by name, like gpu=2; N is 1 if left out.")
-          .many();
+      Option.value("--need", "NAME[=N],..", "Request a named resource, e.g. gpu or gpu=2.").many();
   static final Option WHERE =
-      Option.value("--where", "LABEL,..", "Only on nodes that bear all of these labels.").many();
+      Option.value("--where", "LABEL,..", "Run only on nodes that have all these labels.").many();
 
   /** The variable that says how a person's commands move when they are not told. */
   public static final String MOVE_DEFAULT = "MOSEY_MOVE";
@@ -147,106 +147,97 @@ public final class SubmitOptions {
   static final Option MOVE =
       Option.value(
               "--move",
-              "HOW",
-              "How it moves while it runs: live (any program, as it is), checkpoint (saves itself),"
-                  + " restart (begins again), never; auto (default): live for java, what a script"
-                  + " says, else never.")
+              "MODE",
+              "Choose how the job migrates: live (checkpoint the unmodified program), checkpoint"
+                  + " (the program saves its own state), restart (start over on the new node) or"
+                  + " never. The default, auto, means live for --jar, the mode that a script"
+                  + " declares, and otherwise never.")
           .of(Values.words("auto", "live", "never", "restart", "checkpoint"));
   static final Option NODE_LOSS =
-      Option.value("--node-loss", "WHAT", "When its host is lost: restart (default) or fail.")
+      Option.value(
+              "--node-loss",
+              "ACTION",
+              "Choose what happens if the job's node is lost: restart (default) or fail.")
           .of(Values.words("restart", "fail"));
   static final Option LEASE =
       Option.value(
           "--lease",
-          "D",
-          "How long a host may run it without hearing from its home; 10s for what resumes"
-              + " cheaply, else 10m.");
+          "TIME",
+          "Keep running for this long without contact with the home node (default: 10s if the job"
+              + " can resume cheaply, otherwise 10m).");
   static final Option GRACE =
-      Option.value("--grace", "D", "Time to end after SIGTERM, or to be saved; 30s.");
+      Option.value(
+          "--grace",
+          "TIME",
+          "Allow this long to exit after SIGTERM, or to write a checkpoint (default: 30s).");
   static final Option CHECKPOINT =
       Option.value(
           "-A, --checkpoint-every",
-          "D",
-          "Checkpointed so often while it runs; a java program by default as often as it pays.");
-  static final Option LOCK = Option.flag("--lock", "The balancer leaves it where it is.");
+          "TIME",
+          "Checkpoint the job at this interval. With --jar, Mosey chooses an interval by default.");
+  static final Option LOCK =
+      Option.flag("--lock", "Keep the load balancer from migrating the job.");
   static final Option KEY =
       Option.value(
-          "--key", "KEY", "Taken only once with the same key; repeated, it prints the same id.");
-  static final Option HOLD = Option.flag("--hold", "Waits until mosq release.");
+          "--key",
+          "KEY",
+          "Set an idempotency key: submitting again with the same KEY prints the first job's ID.");
+  static final Option HOLD = Option.flag("--hold", "Submit the job as held; see 'mosq release'.");
   static final Option DRY_RUN =
-      Option.flag("--dry-run", "Says where it would run, and submits nothing.");
+      Option.flag("--dry-run", "Show where the job would run; do not submit it.");
   static final Option WAIT =
-      Option.flag(
-          "--bar, --wait",
-          "Waits until it has ended, on a terminal with a bar and the time left; exits with its"
-              + " status.");
-  static final Option FOLLOW =
-      Option.flag("--follow", "Like --wait, and shows its output; the id goes to stderr.");
+      Option.flag("--bar, --wait", "Wait for the job and exit with its status.");
+  static final Option FOLLOW = Option.flag("--follow", "Like --wait, and print the job's output.");
   static final Option JAR =
-      Option.value("--jar", "FILE", "A java program: its jar.").of(Values.FILE);
-  static final Option CLASS = Option.value("--class", "NAME", "Its class in the jar.");
+      Option.value("--jar", "FILE", "Run a Java program from this jar file.").of(Values.FILE);
+  static final Option CLASS =
+      Option.value("--class", "NAME", "Name the class to run from the --jar file.");
 
   static final Option SCRIPT =
-      Option.value(
-              "--script",
-              "FILE",
-              "Runs this script (- is standard input) as it is now, with the arguments behind --;"
-                  + " its lines #MOSEY ... and #SBATCH ... are options.")
-          .of(Values.FILE);
+      Option.value("--script", "FILE", "Run a batch script (- for stdin).").of(Values.FILE);
 
   private SubmitOptions() {}
 
-  /** All of them, in the order of help. */
-  static Option[] all() {
-    return new Option[] {
-      NAME,
-      PRIORITY,
-      CORES,
-      MEMORY,
-      ARRAY,
-      EACH_LINE,
-      NULL,
-      EACH,
-      CHUNK,
-      AFTER,
-      AFTER_ANY,
-      AFTER_EACH,
-      BEGIN,
-      TIME_LIMIT,
-      IDLE_LIMIT,
-      RETRIES,
-      RETRY_MEMORY,
-      ENV,
-      EXPORT,
-      CWD,
-      WorkingDirectory.FILES,
-      STDIN,
-      STDOUT,
-      STDERR,
-      PROGRESS,
-      IN,
-      OUT,
-      REQUIRE_OUT,
-      NOTIFY,
-      ON,
-      NOT,
-      NEED,
-      WHERE,
-      MOVE,
-      NODE_LOSS,
-      LEASE,
-      GRACE,
-      CHECKPOINT,
-      LOCK,
-      KEY,
-      HOLD,
-      DRY_RUN,
-      WAIT,
-      FOLLOW,
-      Waiting.TIMEOUT,
-      SCRIPT,
-      JAR,
-      CLASS
-    };
+  /** Adds all options to the command, grouped as help lists them. */
+  static Command<Run> addTo(Command<Run> submit) {
+    return submit
+        .optionGroup(
+            "Common options",
+            NAME,
+            CORES,
+            MEMORY,
+            TIME_LIMIT,
+            NEED,
+            PRIORITY,
+            AFTER,
+            RETRIES,
+            SCRIPT,
+            WAIT,
+            FOLLOW)
+        .optionGroup("Job arrays", ARRAY, EACH_LINE, NULL, EACH, CHUNK)
+        .optionGroup("When and where to start", AFTER_ANY, AFTER_EACH, BEGIN, HOLD, ON, NOT, WHERE)
+        .optionGroup(
+            "Environment and files",
+            ENV,
+            EXPORT,
+            CWD,
+            WorkingDirectory.FILES,
+            STDIN,
+            STDOUT,
+            STDERR,
+            IN,
+            OUT,
+            REQUIRE_OUT)
+        .optionGroup(
+            "Migration and failures",
+            MOVE,
+            LOCK,
+            CHECKPOINT,
+            NODE_LOSS,
+            LEASE,
+            GRACE,
+            IDLE_LIMIT,
+            RETRY_MEMORY)
+        .optionGroup("Other options", NOTIFY, PROGRESS, Waiting.TIMEOUT, KEY, DRY_RUN, JAR, CLASS);
   }
 }

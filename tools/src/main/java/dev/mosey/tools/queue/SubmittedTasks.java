@@ -83,7 +83,7 @@ record SubmittedTasks(
               + in.text(EACH_LINE)
               + "' has "
               + (lines == 1 ? "1 line" : lines + " lines"),
-          "leave --array out: each line is a task");
+          "omit --array to run one task per line");
     }
     return array.toString();
   }
@@ -95,7 +95,7 @@ record SubmittedTasks(
       return null;
     }
     if (command.hasOwnUse()) {
-      run.note("{} is left to the command as it is; $MOSEY_TASK is the index");
+      run.note("{} is passed to the command unchanged; use $MOSEY_TASK for the index");
       return null;
     }
     return texts(array);
@@ -125,12 +125,13 @@ record SubmittedTasks(
       this.array = hasIndices(in) && !others ? parse(in.text(ARRAY)) : null;
       if (template.isEmpty()) {
         throw Failure.usage(
-            "no command stands before " + in.operand(), "mosq submit --each -- gzip {} ::: *.txt");
+            "no command before " + in.operand(),
+            "for example: mosq submit --each -- gzip {} ::: *.txt");
       }
       if (hasIndices(in) && others) {
         throw Failure.usage(
-            "--array has indices, and there are other values for " + name(),
-            "--array %4 lets four of them run at a time");
+            "--array indices cannot be combined with the input values of " + name(),
+            "use --array %4 to run at most four tasks at once");
       }
     }
 
@@ -143,8 +144,8 @@ record SubmittedTasks(
       if (!Marks.areIn(template)) {
         if (array != null && in.has(CHUNK)) {
           throw Failure.usage(
-              "nothing in the command says where its chunk goes",
-              "{} becomes all of its indices, {1} the first and {-1} the last");
+              "--chunk requires a placeholder in the command",
+              "use {} for all indices of the chunk, {1} for the first or {-1} for the last");
         }
         template.addAll(array == null ? List.of("{}") : List.of());
       }
@@ -157,10 +158,10 @@ record SubmittedTasks(
         List<String> own = command.with(new Marks(commands.size() + 1, each));
         if (own == null) {
           throw Failure.refused(
-              "a mark stands in the text of a program, and '"
+              "a placeholder is inside inline code, where '"
                   + String.join(" ", each)
-                  + "' would be read as part of it",
-              "give {} as an argument behind the text");
+                  + "' would be parsed as code",
+              "pass {} as a separate argument after the code");
         }
         commands.add(own);
       }
@@ -187,10 +188,10 @@ record SubmittedTasks(
       boolean typed = run.caller().terminal().in() && !in.has(EACH_LINE);
       if (typed || !in.has(EACH) && !in.has(EACH_LINE)) {
         throw Failure.usage(
-            name() + " has no values",
+            name() + " has no input values",
             in.has(EACH)
-                ? "they stand behind the command: mosq submit --each -- gzip {} ::: *.txt"
-                : "--array, --each-line and --each give some");
+                ? "put the values after the command: mosq submit --each -- gzip {} ::: *.txt"
+                : "provide values with --array, --each-line or --each");
       }
       String file = in.has(EACH_LINE) ? in.text(EACH_LINE) : "-";
       return new Entries(run, file).read().stream().map(List::of).toList();

@@ -10,7 +10,10 @@ import java.util.List;
 public final class Together {
   /** Which; MOSIX had one letter or the other. */
   public static final Option JOB =
-      Option.value("-j, -J, --job", "JOB", "Only the job of this id, or the jobs of this name.")
+      Option.value(
+              "-j, -J, --job",
+              "JOB",
+              "Select only the job with this ID, or the jobs with this name.")
           .of(Values.ID);
 
   private Together() {}

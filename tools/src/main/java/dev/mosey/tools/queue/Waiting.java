@@ -18,7 +18,7 @@ import java.util.List;
 /** {@code mosq wait}: until they have ended; exits with the highest status of the programs. */
 public final class Waiting {
   static final Option TIMEOUT =
-      Option.value("--timeout", "D", "Give up after this time, with status 124.");
+      Option.value("--timeout", "TIME", "Stop waiting after this long and exit with 124.");
 
   private static final long POLL_SECONDS = 30;
   private static final long POLL_ON_TERMINAL_SECONDS = 1;
@@ -120,7 +120,7 @@ public final class Waiting {
       long cancelled = job.count("cancelled");
       String why = job.state().equals("done") ? null : job.json().text("reason");
       return line
-          + (failed == 0 ? "" : ": " + failed + " of " + job.tasks() + " tasks not well")
+          + (failed == 0 ? "" : ": " + failed + " of " + job.tasks() + " tasks failed")
           + (cancelled == 0 ? "" : (failed == 0 ? ": " : ", ") + cancelled + " cancelled")
           + (why == null ? "" : " (" + why + ")");
     }
@@ -159,7 +159,7 @@ public final class Waiting {
   private void checkTime(String id) {
     if (deadline != Long.MAX_VALUE && deadline - System.nanoTime() <= 0) {
       clearProgress();
-      throw new Failure(Failure.TIMEOUT, "timeout", id + " has not ended in time", null);
+      throw new Failure(Failure.TIMEOUT, "timeout", "timed out waiting for " + id, null);
     }
   }
 
@@ -173,7 +173,7 @@ public final class Waiting {
       int full = Math.toIntExact(BAR * job.endedTasks() / Math.max(1, job.tasks()));
       line.append(" [").append("#".repeat(full)).append("-".repeat(BAR - full)).append("] ");
       line.append(job.endedTasks()).append(" of ").append(job.tasks());
-      line.append(" ended, ").append(job.count("running")).append(" running");
+      line.append(" finished, ").append(job.count("running")).append(" running");
       if (job.count("failed") > 0) {
         line.append(", ").append(job.count("failed")).append(" failed");
       }

@@ -20,7 +20,7 @@ public final class WorkingDirectory {
       Option.value(
               "--files",
               "DIR",
-              "Export this directory to the job's nodes, in addition to your home directory. Or"
+              "Export this directory to the job's nodes, in addition to your home directory. Use"
                   + " 'shared' to run only on nodes that share your working directory, or 'local'"
                   + " to use each node's own files. $MOSEY_FILES sets the default.")
           .many();
@@ -75,8 +75,8 @@ public final class WorkingDirectory {
       }
       if (path.isEmpty() || !java.nio.file.Files.exists(caller.folder(path))) {
         throw Failure.refused(
-            source + ": there is no directory '" + path + "'",
-            "name a directory, 'shared' or 'local'");
+            source + ": no such directory: '" + path + "'",
+            "give a directory, 'shared' or 'local'");
       }
       paths.add(caller.folder(path).toString());
     }

@@ -70,7 +70,7 @@ final class Conversation {
   void run() throws IOException {
     int length = in.readInt();
     if (length < 0 || length > REQUEST_MOST) {
-      throw new EOFException("not a front");
+      throw new EOFException("invalid request from the command-line client");
     }
     Strings words = new Strings(in.readNBytes(length));
     boolean ours = words.next().equals("MOSEY2");
@@ -149,7 +149,7 @@ final class Conversation {
           continue;
         }
         if (length > REQUEST_MOST) {
-          throw new EOFException("not a front");
+          throw new EOFException("invalid request from the command-line client");
         }
         byte[] part = new byte[length];
         in.readFully(part);
@@ -209,7 +209,7 @@ final class Conversation {
           part = input.take();
         } catch (InterruptedException gone) {
           Thread.currentThread().interrupt();
-          throw new IOException("the caller went away", gone);
+          throw new IOException("the client disconnected", gone);
         }
         at = 0;
         ended = part.length == 0;
@@ -326,7 +326,7 @@ final class Conversation {
       int length = from.readInt();
       byte[] bytes = from.readNBytes(Math.max(0, length));
       if (bytes.length != length) {
-        throw new EOFException("the request ended too soon");
+        throw new EOFException("the request was truncated");
       }
       return bytes;
     }

@@ -130,7 +130,9 @@ class ClientTest {
       assertThat(seen.status()).isEqualTo(3);
       assertThat(seen.out()).isEmpty();
       assertThat(seen.err())
-          .contains("belongs to a cluster with another key than ", "hint: moskey invite there ")
+          .contains(
+              "belongs to another cluster: its key differs from the one in ",
+              "hint: run 'moskey invite' on that node")
           .hasLineCount(2)
           .doesNotContain("SSL", "trusted", "Exception");
     } finally {
@@ -156,7 +158,7 @@ class ClientTest {
               });
       String url = "https://127.0.0.1:" + plain.getLocalPort();
       assertThat(new Typist(directory).with("MOSEY_NODE", url).types("tune").err())
-          .contains(": it does not speak HTTPS)\n")
+          .contains(": TLS handshake failed)\n")
           .doesNotContain("SSL");
     }
   }
@@ -225,7 +227,7 @@ class ClientTest {
       away(node, log + "0&wait=20").on(log + "0&wait=20", 200, done, "late\n");
       node.on(log + "5&wait=20", 200, done, "");
       assertThat(typist.types("mosq logs -f --stderr alpha.45.1"))
-          .isEqualTo(new Seen(0, "late\n", "mosq: alpha does not answer; waiting for it\n"));
+          .isEqualTo(new Seen(0, "late\n", "mosq: alpha does not answer; waiting and retrying\n"));
     }
   }
 
@@ -240,7 +242,9 @@ class ClientTest {
         assertThatThrownBy(() -> client.ask(Request.get("/tunes")))
             .isInstanceOf(Failure.class)
             .hasMessage(
-                "none of your nodes runs here, and the one at " + node.url() + " has another key");
+                "you have no node running here, and the node at "
+                    + node.url()
+                    + " has a different cluster key");
       }
       try (Client client = Client.of(caller, node.url(), CallerKeys.of(caller, null), "nowhere")) {
         assertThat(client.ask(Request.get("/tunes")).failure()).hasMessage("not the key");
@@ -259,8 +263,8 @@ class ClientTest {
                   "",
                   "mosq: "
                       + node.url()
-                      + " did not answer: whether it was done is not known\n"
-                      + "hint: look before you repeat it: mosq show ID\n"));
+                      + " did not respond: the request may or may not have been carried out\n"
+                      + "hint: check with 'mosq show ID' before retrying\n"));
       assertThat(node.asked()).hasSize(1);
     }
   }
@@ -292,9 +296,9 @@ class ClientTest {
                   "",
                   "mosq: "
                       + node.url()
-                      + " did not answer: whether it took the job is not known\n"
-                      + "hint: repeat it with --key k1 to the same node: it takes a job with the"
-                      + " same key only once\n"));
+                      + " did not respond: the job may or may not have been accepted\n"
+                      + "hint: submit again with --key k1 to the same node; the key prevents a"
+                      + " duplicate job\n"));
       assertThat(node.asked().size()).isGreaterThan(2);
     }
   }
@@ -309,7 +313,8 @@ class ClientTest {
       assertThat(typist.types("mosq submit true").status()).isZero();
       first.doing("POST /jobs", first::leave);
       Seen seen = typist.with("MOSEY_TIMEOUT", "1").types("mosq submit true");
-      assertThat(seen.err()).contains(" did not answer: whether it took the job is not known\n");
+      assertThat(seen.err())
+          .contains(" did not respond: the job may or may not have been accepted\n");
       assertThat(first.asked()).hasSizeGreaterThan(1);
       assertThat(other.asked()).isEmpty();
     }
@@ -358,8 +363,8 @@ class ClientTest {
       Seen seen = new Typist(directory).at(host).types("mosq submit --key k1 true");
       assertThat(seen.status()).isEqualTo(3);
       assertThat(seen.err())
-          .startsWith("mosq: alpha did not answer: whether it took the job is not known\n")
-          .contains("--key k1 to alpha itself when it is back: ");
+          .startsWith("mosq: alpha did not respond: the job may or may not have been accepted\n")
+          .contains("--key k1 to alpha directly once it is reachable; ");
     }
   }
 }

@@ -68,7 +68,7 @@ class JsonTextTest {
   @Test
   void refusesWhatIsNestedWithoutEnd() {
     assertThatThrownBy(() -> JsonText.parse("[".repeat(100_000)))
-        .hasMessageContaining("nested too deeply");
+        .hasMessageContaining("nesting is too deep");
   }
 
   @Test

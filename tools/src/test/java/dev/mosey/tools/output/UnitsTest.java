@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnitsTest {
   @Test
   void aSizeThatNoProgramFitsIntoIsDoubted() {
-    assertThat(Units.doubt("-m", "4")).isEqualTo("-m 4 is 4 MiB; 4G is as many GiB");
+    assertThat(Units.doubt("-m", "4")).isEqualTo("-m 4 means 4 MiB; write 4G for GiB");
     assertThat(Units.doubt("-m", "4M")).isNull();
     assertThat(Units.doubt("-m", "200")).isNull();
   }

@@ -35,10 +35,9 @@ class EntriesTest extends ToolTestBase {
   @Test
   void anEmptyLineIsNoTask() throws IOException {
     Seen seen = submit("a\n\n \nb\n\n".getBytes(StandardCharsets.UTF_8));
-    assertThat(seen)
-        .isEqualTo(new Seen(0, "alpha.19\n", "mosq: names: 2 empty lines were left out\n"));
+    assertThat(seen).isEqualTo(new Seen(0, "alpha.19\n", "mosq: names: skipped 2 empty lines\n"));
     assertThat(sent()).containsExactly("a", "b");
-    assertThat(submit("\n\r\n".getBytes(StandardCharsets.UTF_8)).err()).contains("nothing to run");
+    assertThat(submit("\n\r\n".getBytes(StandardCharsets.UTF_8)).err()).contains("no tasks to run");
   }
 
   @Test
@@ -48,8 +47,8 @@ class EntriesTest extends ToolTestBase {
     assertThat(seen.err())
         .isEqualTo(
             """
-            mosq: names: an empty line was left out
-            mosq: names: the space around 'b c ' in line 2 belongs to it, as in 1 more
+            mosq: names: skipped 1 empty line
+            mosq: names: keeping leading or trailing whitespace in 'b c ' on line 2 (and in 1 more)
             """);
   }
 
@@ -78,7 +77,7 @@ class EntriesTest extends ToolTestBase {
     Files.writeString(directory.resolve("list"), "./a\nb\0");
     Seen seen = typist.types("mosq submit --each-line list -- rm {}");
     assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).contains("list: it ends with a zero byte", "--null");
+    assertThat(seen.err()).contains("list: not a text file: the last byte is NUL", "--null");
   }
 
   @Test
@@ -88,9 +87,9 @@ class EntriesTest extends ToolTestBase {
       assertThat(sent()).containsExactly("\ufeffa\n", " ", "\"q\"", "last\r");
     }
     assertThat(submit("a\nb\n".getBytes(StandardCharsets.UTF_8), " -0").err())
-        .contains("has no zero byte");
+        .contains("contains no NUL bytes");
     assertThat(submit("ok\0caf\u00e9\0".getBytes(StandardCharsets.ISO_8859_1), " -0").err())
-        .contains("names: 'caf\ufffd' is not text in UTF-8");
+        .contains("names: 'caf\ufffd' is not valid UTF-8");
   }
 
   @ParameterizedTest
@@ -99,8 +98,8 @@ class EntriesTest extends ToolTestBase {
     Files.createFile(directory.resolve("x.txt"));
     assertThat(submit(list.getBytes(StandardCharsets.UTF_8)).err())
         .startsWith("mosq: names:2: ")
-        .contains("is written as in a spreadsheet")
-        .contains("hint: save the column alone");
+        .contains("looks like a CSV row or quoted cell")
+        .contains("hint: save one column as plain text");
   }
 
   @Test
@@ -116,7 +115,7 @@ class EntriesTest extends ToolTestBase {
     assertThat(typist.types("mosq submit --array 2-6:2 -- echo frame {}").err()).isEmpty();
     assertThat(sent()).containsExactly("2", "4", "6");
     assertThat(typist.types("mosq submit --array 1-3 -- find . -exec ls {} +").err())
-        .isEqualTo("mosq: {} is left to the command as it is; $MOSEY_TASK is the index\n");
+        .isEqualTo("mosq: {} is passed to the command unchanged; use $MOSEY_TASK for the index\n");
     assertThat(sent()).isEmpty();
     typist.types("mosq submit --array 1-3 -- echo frame");
     assertThat(sent()).isEmpty();
@@ -126,7 +125,9 @@ class EntriesTest extends ToolTestBase {
   void aHeadingIsSaidToBeATask() throws IOException {
     Files.createFile(directory.resolve("x.txt"));
     assertThat(submit("Name\nx.txt\nx.txt\n".getBytes(StandardCharsets.UTF_8)).err())
-        .isEqualTo("mosq: names: 'Name' is no file, as all others are; it has a task, too\n");
+        .isEqualTo(
+            "mosq: names: the first line, 'Name', may be a header: unlike the other lines it is not"
+                + " a file name; it still runs as a task\n");
   }
 
   private List<String> commands() {

@@ -26,7 +26,7 @@ class GlanceTest extends ToolTestBase {
             """
             2 tasks wait at alpha: alpha.7 is next
             1 task waits at beta: beta.4 is held
-            gamma does not answer
+            gamma is unreachable
             figures: waiting 3.00
             """);
   }
@@ -54,7 +54,7 @@ class GlanceTest extends ToolTestBase {
     assertThat(typist.types("mosq").out())
         .isEqualTo(
             """
-            0 running, 0 waiting; of the last 2 that ended 1 went well
+            0 running, 0 waiting; 1 of the last 2 finished jobs succeeded
             alpha.18 failed, 3 of 100 (sim): alpha.18.7: no such file
             """);
     assertThat(typist.types("mosq --json").out())
@@ -126,6 +126,6 @@ class GlanceTest extends ToolTestBase {
         "GET /jobs?mine=true&scope=cluster&limit=500",
         "{\"items\":[" + waiting + "],\"next\":\"a.500\"}");
     assertThat(typist.types("mosq").out())
-        .isEqualTo("0 running, 500 waiting (of the first 500 jobs; mosq listall has all)\n");
+        .isEqualTo("0 running, 500 waiting (counting the first 500 jobs; 'mosq ls' lists more)\n");
   }
 }

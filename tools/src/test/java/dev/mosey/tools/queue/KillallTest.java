@@ -63,9 +63,7 @@ class KillallTest extends ToolTestBase {
   void ofNothingItSaysSoAndFails() {
     Seen none =
         new Seen(
-            1,
-            "",
-            "moskillall: nothing of yours is there that this could mean\nhint: mosq listall\n");
+            1, "", "moskillall: you have no matching jobs\nhint: run 'mosq ls' to list jobs\n");
     assertThat(typist.types("moskillall -J other")).isEqualTo(none);
     assertThat(typist.types("moskillall -G 7")).isEqualTo(none);
     assertThat(typist.types("moskillall -G1").status()).isZero();
@@ -85,7 +83,9 @@ class KillallTest extends ToolTestBase {
   void onATerminalItAsks() {
     Seen asked = typist.onTerminal().input("n\n").types("moskillall -9");
     assertThat(asked.err())
-        .isEqualTo("moskillall: KILL to 3 jobs of yours? [y/N] moskillall: nothing was done\n");
+        .isEqualTo(
+            "moskillall: send KILL to 3 jobs? [y/N] moskillall: not confirmed; nothing was"
+                + " changed\n");
     assertThat(asked.status()).isEqualTo(1);
     assertThat(node.lines()).containsExactly(LIST);
     assertThat(typist.types("moskillall -9 -y").status()).isZero();

@@ -81,7 +81,7 @@ class ListToolTest extends ToolTestBase {
     node.on("GET /jobs?scope=cluster&limit=9500&after=n", page(9_500));
     Seen seen = typist.types("mosq listall");
     assertThat(seen.out().lines()).hasSize(10_001);
-    assertThat(seen.err()).contains("there are more than 10000: --limit N shows them");
+    assertThat(seen.err()).contains("showing the first 10000 rows; use --limit N for more");
   }
 
   @Test

@@ -45,7 +45,7 @@ class LogsTest extends ToolTestBase {
     node.on(prefix + "8&wait=1&seen=1", 200, output(4, "running", 2), "zwei\n");
     node.on(prefix + "9&wait=1&seen=2", 200, output(9, "done", 2), "drei\n");
     node.on(prefix + "14&wait=1&seen=2", 200, output(14, "done", 2), "");
-    String note = "mosq: alpha.3.1 was set back: what follows from byte 4 on is written again\n";
+    String note = "mosq: alpha.3.1 was rolled back: its output repeats from byte 4\n";
     assertThat(typist.types("mosq logs -f alpha.3.1"))
         .isEqualTo(new Seen(0, "one\ntwo\nzwei\ndrei\n", note));
     node.on(prefix + "8&wait=1&seen=1", 200, output(4, "running", 2), "zwei\n");

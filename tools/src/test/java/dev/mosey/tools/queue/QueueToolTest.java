@@ -126,7 +126,7 @@ class QueueToolTest extends ToolTestBase {
         .isEqualTo(
             """
             mosq: standard input:2: there is a zero byte, which no text has
-            hint: a list as find -print0 writes it is read with --null
+            hint: use --null for a list written by find -print0
             """);
     assertThat(node.asked()).isEmpty();
   }
@@ -224,7 +224,7 @@ class QueueToolTest extends ToolTestBase {
   void waitGivesUpWith124() {
     node.on("GET /jobs/alpha.2/wait?timeout=1", "{\"id\":\"alpha.2\",\"state\":\"running\"}");
     assertThat(typist.types("mosq wait alpha.2 --timeout 200ms"))
-        .isEqualTo(new Seen(124, "", "mosq: alpha.2 has not ended in time\n"));
+        .isEqualTo(new Seen(124, "", "mosq: timed out waiting for alpha.2\n"));
   }
 
   @Test
@@ -284,7 +284,7 @@ class QueueToolTest extends ToolTestBase {
         .isEqualTo(
             new Seen(
                 0,
-                "alpha.18 is being cancelled: it is told to end, and killed after its --grace\n",
+                "alpha.18 is being cancelled: SIGTERM now, SIGKILL after the grace period\n",
                 ""));
   }
 
@@ -306,7 +306,12 @@ class QueueToolTest extends ToolTestBase {
     node.on("POST /jobs/alpha.17/cancel", WAITS).on("POST /jobs/alpha.18/cancel", RUNS);
     Seen refused = typist.onTerminal().input("n\n").types("mosq cancel all");
     assertThat(refused)
-        .isEqualTo(new Seen(1, "", "mosq: cancel all of yours? [y/N] mosq: nothing was done\n"));
+        .isEqualTo(
+            new Seen(
+                1,
+                "",
+                "mosq: apply 'cancel' to all your jobs? [y/N] mosq: not confirmed; nothing was"
+                    + " changed\n"));
     assertThat(node.asked()).isEmpty();
     assertThat(typist.types("mosq cancel -y all").status()).isZero();
     assertThat(node.lines()).contains("POST /jobs/alpha.17/cancel", "POST /jobs/alpha.18/cancel");
@@ -377,7 +382,7 @@ class QueueToolTest extends ToolTestBase {
         "{\"id\":\"alpha.3\",\"state\":\"running\",\"lease_seconds\":30.0,"
             + "\"recovery_seconds\":33.0}");
     assertThat(typist.types("mosq show alpha.3").out())
-        .contains("lease       30s: runs again within 33s if its host is lost\n");
+        .contains("lease       30s: requeued within 33s if its host is lost\n");
   }
 
   @Test
@@ -443,7 +448,7 @@ class QueueToolTest extends ToolTestBase {
             new Seen(
                 0,
                 """
-                4 running, 61 waiting; the last that ended did not go well
+                4 running, 61 waiting; the last finished job failed
                 PID       STATE    HOST  TIME    DONE  LEFT  WHAT
                 alpha.18  running  -        -  36/100     -  sim
                 alpha.3 failed, exit 7 (false): no such thing

@@ -91,16 +91,16 @@ class ScriptTest extends ToolTestBase {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "--cors 4 | 2 | mosq submit has no option --cors",
-        "--time-limit soon | 2 | --time-limit ",
+        "--cors 4 | 2 | unknown option --cors",
+        "--time-limit soon | 2 | invalid value 'soon' for --time-limit ",
         "-a 9-1 | 2 | an array needs ",
-        "--name \"a b | 2 | a closing \" is missing",
-        "--name b | 2 | --name was given twice",
-        "--need gpu=x | 2 | --need must be NAME or NAME=N, was 'gpu=x'",
-        "--stdin nowhere | 1 | there is no file 'nowhere'",
-        "--wait | 2 | --wait can't stand in a script",
-        "-o json | 2 | --output can't stand in a script",
-        "echo | 2 | 'echo' is no option"
+        "--name \"a b | 2 | missing closing \"",
+        "--name b | 2 | --name was given more than once",
+        "--need gpu=x | 2 | invalid value 'gpu=x' for --need: expected NAME or NAME=N",
+        "--stdin nowhere | 1 | no such file: 'nowhere'",
+        "--wait | 2 | --wait cannot be used in a script",
+        "-o json | 2 | --output cannot be used in a script",
+        "echo | 2 | 'echo' is not an option"
       })
   void whatIsWrongInItIsNamedWithFileAndLine(String line, int status, String message)
       throws IOException {
@@ -116,9 +116,7 @@ class ScriptTest extends ToolTestBase {
     assertThat(seen)
         .isEqualTo(
             new Seen(
-                0,
-                "alpha.19\n",
-                "mosq: job.sh:2: no option, since it stands behind the first command\n"));
+                0, "alpha.19\n", "mosq: job.sh:2: ignoring options after the first command\n"));
     assertThat(JsonText.parse(node.asked().getLast().body()).has("name")).isFalse();
   }
 
@@ -142,7 +140,7 @@ class ScriptTest extends ToolTestBase {
     String script = "#!/bin/sh\ncd data\ntrue\n";
     node.on("HEAD /blobs/" + sha256(script), 200, "");
     assertThat(submit("#!/bin/sh\ncd data\r\ntrue\n", "--script job.sh").err())
-        .isEqualTo("mosq: job.sh:2: ends as in Windows; now all lines end as in Unix\n");
+        .isEqualTo("mosq: job.sh:2: mixed line endings; converted Windows line endings to Unix\n");
   }
 
   @ParameterizedTest
@@ -158,7 +156,7 @@ class ScriptTest extends ToolTestBase {
       })
   void whatAWordProcessorMadeOfAnOptionIsRefused(String line, String message) throws IOException {
     Seen seen = submit("#!/bin/sh\n" + line.translateEscapes() + "\n", "--script job.sh");
-    assertThat(seen.err()).startsWith("mosq: job.sh:2: there is " + message).contains("type it");
+    assertThat(seen.err()).startsWith("mosq: job.sh:2: found " + message).contains("type it");
     assertThat(seen.status()).isEqualTo(2);
   }
 

@@ -48,7 +48,7 @@ class SelectorsTest extends ToolTestBase {
     asks("mosq run -j sim", "POST /jobs/alpha.2/run");
     assertThat(node.lines()).contains("POST /jobs/alpha.7/priority");
     assertThat(node.lines()).doesNotContain("POST /jobs/alpha.2/cancel");
-    assertThat(typist.types("mosq -j delete weekly").err()).contains("'weekly' is not an id");
+    assertThat(typist.types("mosq -j delete weekly").err()).contains("'weekly' is not a job ID");
   }
 
   @Test
@@ -71,10 +71,9 @@ class SelectorsTest extends ToolTestBase {
     asks("mosq show -j v1.2", "GET /jobs/alpha.4");
     asks("mosq why old", "GET /jobs/alpha.9/why");
     assertThat(typist.types("mosq logs sim").err())
-        .startsWith("mosq: 2 jobs are called sim; this is the newest, alpha.1\n");
+        .startsWith("mosq: 2 jobs are named sim; using the newest, alpha.1\n");
     assertThat(typist.types("mosq show older").err())
-        .startsWith(
-            "mosq: 'older' is not an id, and none of your jobs that could be meant is called so");
+        .startsWith("mosq: 'older' is not a job ID or the name of a matching job of yours");
     node.on(
         "GET /processes?mine=true&limit=500",
         "{\"items\":[{\"id\":\"alpha.1.1\",\"job\":\"alpha.1\"},"
@@ -105,8 +104,8 @@ class SelectorsTest extends ToolTestBase {
                 0,
                 "alpha.1 waiting\n",
                 """
-                mosq: alpha.3 alpha.4 waited for it, were cancelled, and stay so
-                hint: mosq retry alpha.3 alpha.4; at once with --followers
+                mosq: dependent jobs alpha.3 alpha.4 remain cancelled
+                hint: run 'mosq retry alpha.3 alpha.4', or add --followers next time
                 """));
     typist.types("mosq retry --followers alpha.1");
     assertThat(node.lines())

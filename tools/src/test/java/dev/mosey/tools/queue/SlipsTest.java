@@ -39,9 +39,9 @@ class SlipsTest {
       delimiter = '!',
       quoteCharacter = '`',
       value = {
-        "a | b ! a shell reads it so: mosq submit -- sh -c 'a | b'",
-        "echo 'x' >y ! a shell reads it so: mosq submit -- sh -c 'echo '\\''x'\\'' >y'",
-        "ls -l ! leave the quotes out: mosq submit -- ls -l"
+        "a | b ! run it with a shell: mosq submit -- sh -c 'a | b'",
+        "echo 'x' >y ! run it with a shell: mosq submit -- sh -c 'echo '\\''x'\\'' >y'",
+        "ls -l ! remove the quotes: mosq submit -- ls -l"
       })
   void aLineInOneWordIsRefusedWithHowItIsTyped(String line, String hint) {
     assertThat(typist.runs(List.of("mosq", "submit", line)))
@@ -49,9 +49,9 @@ class SlipsTest {
             new Seen(
                 2,
                 "",
-                "mosq: '"
+                "mosq: command not found: '"
                     + line
-                    + "' is one word, and no program is called so\nhint: "
+                    + "' was passed as a single word\nhint: "
                     + hint
                     + "\n"));
     assertThat(node.asked()).isEmpty();
@@ -62,10 +62,10 @@ class SlipsTest {
       delimiter = '!',
       quoteCharacter = '`',
       value = {
-        "job.sh ! 'job.sh' is not on your PATH, and the file here is ./job.sh",
+        "job.sh ! 'job.sh' is not on your PATH; the file in this directory is ./job.sh",
         "./job.sh ! './job.sh' is not executable",
-        "cd data ! only shells know 'cd'",
-        "A=1 ./x ! 'A=1' is no program"
+        "cd data ! 'cd' is a shell builtin or keyword",
+        "A=1 ./x ! 'A=1' is not a command"
       })
   void whatMayBeAProgramElsewhereIsTakenWithAWord(String line, String note) {
     Seen seen = typist.types("mosq submit " + line);

@@ -26,8 +26,8 @@ class WaitingTest extends ToolTestBase {
   @Test
   void onATerminalABarIsDrawnOverItselfAndGoneAtTheEnd() {
     Seen seen = typist.onTerminal().types("mosq wait alpha.18");
-    String first = "alpha.18 running [#####---------------] 1 of 4 ended, 3 running";
-    String second = "alpha.18 running [###############-----] 3 of 4 ended, 1 running";
+    String first = "alpha.18 running [#####---------------] 1 of 4 finished, 3 running";
+    String second = "alpha.18 running [###############-----] 3 of 4 finished, 1 running";
     String gone = "\r" + " ".repeat(second.length()) + "\r";
     assertThat(seen).isEqualTo(new Seen(0, "alpha.18 done\n", "\r" + first + "\r" + second + gone));
   }
@@ -57,7 +57,7 @@ class WaitingTest extends ToolTestBase {
     node.on(output + "stderr&offset=0", 200, running, "");
     Seen seen = typist.types("mosq submit --follow --timeout 0 -- sleep 30");
     assertThat(seen.status()).isEqualTo(124);
-    assertThat(seen.err()).contains("alpha.1 has not ended in time");
+    assertThat(seen.err()).contains("timed out waiting for alpha.1");
   }
 
   @Test

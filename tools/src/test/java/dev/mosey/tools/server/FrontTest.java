@@ -154,7 +154,7 @@ class FrontTest {
         .contains("\"XDG_CONFIG_HOME\":\"" + config + "\"");
     assertThat(types("", "mosq", "lsit"))
         .isEqualTo(
-            new Seen(2, "", "mosq: there is no verb 'lsit'\nhint: did you mean mosq list?\n"));
+            new Seen(2, "", "mosq: unknown subcommand 'lsit'\nhint: did you mean mosq list?\n"));
     node.on(
         "GET /jobs/alpha.3/wait?timeout=30",
         "{\"id\":\"alpha.3\",\"state\":\"failed\",\"exit\":{\"code\":9}}");

@@ -70,10 +70,10 @@ public interface BootClock {
       try {
         failed = (int) clockGettime.invokeExact(CLOCK_BOOTTIME, timespec);
       } catch (Throwable e) {
-        throw new IllegalStateException("clock_gettime", e);
+        throw new IllegalStateException("cannot call clock_gettime", e);
       }
       if (failed != 0) {
-        throw new IllegalStateException("the kernel has no CLOCK_BOOTTIME");
+        throw new IllegalStateException("the kernel does not support CLOCK_BOOTTIME");
       }
       return timespec.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000L
           + timespec.getAtIndex(ValueLayout.JAVA_LONG, 1);

@@ -51,8 +51,9 @@ public record ClusterSettings(
     if (settings.heartbeatPause.compareTo(settings.heartbeatInterval.multipliedBy(2)) < 0) {
       section.refuse(
           section.isSet("heartbeat-pause") ? "heartbeat-pause" : "heartbeat-interval",
-          "a pause shorter than two heartbeats takes healthy nodes for dead",
-          "make the pause at least "
+          "mosd.cluster.heartbeat-pause is less than twice heartbeat-interval, so healthy nodes"
+              + " would appear unreachable",
+          "set heartbeat-pause to at least "
               + settings.heartbeatInterval.multipliedBy(2).toMillis()
               + "ms");
     }

@@ -37,7 +37,7 @@ final class ConfigFile {
 
   private static Config read(Path file, int depth) throws IOException {
     if (depth > DEPTH_MOST) {
-      throw new ConfigException.Generic(file + ": it includes itself");
+      throw new ConfigException.Generic(file + ": includes are nested too deeply or form a cycle");
     }
     String text;
     try {

@@ -22,10 +22,10 @@ import java.util.regex.Pattern;
 public final class ConfigText {
   private static final String HEAD =
       """
-      # Settings of this user's Mosey nodes: mosd reads them when it starts, and mosixd start starts
-      # it. setpe and mosconf change this file; what is written here by hand they leave as it is.
-      # Flags and MOSD_... variables win over it, and --config or MOSD_CONFIG names another file in
-      # its place. mos_checkconf checks it.
+      # Settings for this user's Mosey nodes, read whenever mosd starts (as with 'mosixd start').
+      # setpe and mosconf edit this file and preserve manual changes; mos_checkconf validates it.
+      # Flags and MOSD_... variables override these settings. To use a different file, pass
+      # --config or set MOSD_CONFIG.
       """;
 
   /** Texts that mean the same without quotes. */
@@ -61,7 +61,7 @@ public final class ConfigText {
       }
       if (!says(inPlace, key, each.getValue())) {
         throw new IllegalArgumentException(
-            key + " can't be set in this file: something else in it takes it back");
+            "cannot set " + key + ": another entry in the file overrides it");
       }
       changed = inPlace;
     }

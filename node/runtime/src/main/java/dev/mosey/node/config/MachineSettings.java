@@ -70,8 +70,8 @@ public record MachineSettings(
   static MachineSettings read(Section section) {
     Map<String, Double> resources = section.amounts("resource");
     Set<String> labels = Set.copyOf(section.list("label"));
-    check(section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, like gpu");
-    check(section, "label", labels, Resources::isLabel, "letters, digits, -, _ and ., like ssd");
+    check(section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, e.g. gpu");
+    check(section, "label", labels, Resources::isLabel, "letters, digits, -, _ and dots, e.g. ssd");
     return new MachineSettings(
         section.isAuto("slots")
             ? OptionalInt.empty()
@@ -88,11 +88,13 @@ public record MachineSettings(
   private static void check(
       Section section, String key, Collection<String> names, Predicate<String> good, String use) {
     if (names.size() > NAMES_MAX) {
-      section.refuse(key, "more than " + NAMES_MAX + " names for " + key, null);
+      section.refuse(key, "too many " + key + "s: a node can have at most " + NAMES_MAX, null);
     }
     names.stream()
         .filter(good.negate())
         .sorted()
-        .forEach(name -> section.refuse(key, "no " + key + " can be '" + name + "'", "use " + use));
+        .forEach(
+            name ->
+                section.refuse(key, "invalid " + key + " name '" + name + "'", "use only " + use));
   }
 }

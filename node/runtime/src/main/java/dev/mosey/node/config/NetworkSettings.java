@@ -54,8 +54,9 @@ public record NetworkSettings(
     if (host.isBlank() || host.equals("0.0.0.0") || host.equals("::")) {
       section.refuse(
           "host",
-          "'" + host + "' is no address that other nodes could reach this one by",
-          "name the address of one interface, and use bind-host to listen on all");
+          "invalid value '" + host + "' for mosd.host: other nodes cannot connect to this address",
+          "use the address of one network interface; to listen on all interfaces, set"
+              + " mosd.bind-host");
     } else {
       checkKnown(section, host);
     }
@@ -65,8 +66,7 @@ public record NetworkSettings(
         seeds.add(NodeAddress.parse(seed));
       } catch (IllegalArgumentException malformed) {
         String example = NodeAddress.example(seed);
-        section.refuse(
-            "seed", "'" + seed + "' is not a seed: expected HOST:PORT, " + example, null);
+        section.refuse("seed", "invalid seed '" + seed + "': expected HOST:PORT, " + example, null);
       }
     }
     return new NetworkSettings(
@@ -84,11 +84,16 @@ public record NetworkSettings(
       if (address.isLoopbackAddress() && !LOOPBACK.matcher(host).matches()) {
         section.refuse(
             "host",
-            "'" + host + "' is " + address.getHostAddress() + " here: no other node could reach it",
-            "give the address of one interface, like 10.0.0.5, or mend /etc/hosts");
+            "host name '"
+                + host
+                + "' resolves to the loopback address "
+                + address.getHostAddress()
+                + ", which other machines cannot reach",
+            "use the address of a network interface, e.g. 10.0.0.5, or fix /etc/hosts");
       }
     } catch (UnknownHostException unknown) {
-      section.refuse("host", "'" + host + "' is unknown here", "use an address, like 10.0.0.5");
+      section.refuse(
+          "host", "cannot resolve host name '" + host + "'", "use an IP address, e.g. 10.0.0.5");
     }
   }
 }

@@ -104,7 +104,9 @@ public record NodeSettings(
     Set<String> roles = new TreeSet<>(mosd.list("role"));
     if (roles.isEmpty() || !ROLES.containsAll(roles)) {
       mosd.refuse(
-          "role", "'" + String.join(",", roles) + "' are not roles", "use home, host or both");
+          "role",
+          "invalid value '" + String.join(",", roles) + "' for mosd.role",
+          "use home, host or both");
     }
     SharedUsers users = SharedUsers.read(mosd.in("users"));
     return new NodeSettings(

@@ -58,7 +58,8 @@ final class Places {
     Path home = Path.of(set.isEmpty() ? System.getProperty("user.home") : set);
     if (!home.isAbsolute()) {
       throw new IllegalArgumentException(
-          "this user has no home directory: set HOME, or XDG_STATE_HOME and XDG_CONFIG_HOME");
+          "cannot determine the home directory: set HOME, or both XDG_STATE_HOME and"
+              + " XDG_CONFIG_HOME");
     }
     return home;
   }

@@ -83,8 +83,8 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
     if (memory > 0 && memory < MEGABYTE) {
       section.refuse(
           "memory",
-          "a limit of memory below 1M lets nothing run",
-          "write it with a unit, like 64G");
+          "per-user memory limit is too small: must be at least 1M, or 0 for no limit",
+          "add a unit, e.g. 64G");
     }
     return new UserLimits.Limit(
         section.whole("running", 0, MANY),

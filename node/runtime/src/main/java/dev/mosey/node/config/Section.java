@@ -80,7 +80,9 @@ public final class Section {
    */
   public Map<String, Section> named(String key, String usual) {
     if (!(config.getValue(at(key)) instanceof ConfigObject all)) {
-      problems.refuse(where(key) + at(key) + " is a section", "write " + at(key) + " { ... }");
+      problems.refuse(
+          where(key) + at(key) + " is a section and cannot be set to a value",
+          "write " + at(key) + " { ... }");
       return Map.of();
     }
     Set<String> known = defaults.getObject(at(usual)).keySet();
@@ -90,11 +92,16 @@ public final class Section {
           String place = Problems.place(value.origin()) + ": ";
           String inner = at(key) + "." + ConfigUtil.joinPath(name);
           if (!(value instanceof ConfigObject given)) {
-            problems.refuse(place + inner + " is a section", "write " + inner + " { ... }");
+            problems.refuse(
+                place + inner + " is a section and cannot be set to a value",
+                "write " + inner + " { ... }");
           } else if (!known.containsAll(given.keySet())) {
             problems.refuse(
-                place + inner + " has something else than " + String.join(", ", sorted(known)),
-                "write " + at(key) + ".NAME { ... }, and a name with dots in quotes");
+                place
+                    + inner
+                    + " contains an unknown setting: expected one of "
+                    + String.join(", ", sorted(known)),
+                "write " + at(key) + ".NAME { ... }, and quote NAME if it contains dots");
           } else {
             sections.put(
                 name,
@@ -114,7 +121,7 @@ public final class Section {
 
   /** Text; never null, possibly empty. */
   public String text(String key) {
-    return read(key, from -> from.getString(at(key)), value -> null, "text");
+    return read(key, from -> from.getString(at(key)), value -> null, "a string");
   }
 
   /** Whether something is on: {@code on, off, true, false, yes, no}. */
@@ -153,9 +160,13 @@ public final class Section {
         from -> from.getDuration(at(key)),
         value ->
             value.compareTo(least) < 0 || value.compareTo(most) > 0
-                ? "must be between " + words(least) + " and " + words(most) + alone(key, "ms")
+                ? "must be between "
+                    + words(least)
+                    + " and "
+                    + words(most)
+                    + alone(key, "milliseconds")
                 : null,
-        "a length of time like 500ms, 10s or 5m");
+        "a duration such as 500ms, 10s or 5m");
   }
 
   /** A size in bytes ({@code 64K}, {@code 2G}) within these bounds, inclusive. */
@@ -196,15 +207,21 @@ public final class Section {
     }
     if (wanted > 0 && nearest != null) {
       problems.warn(
-          where(key) + shown(key) + " is " + read + unit,
-          "write " + read + nearest + " if that is meant, else " + read + unit);
+          where(key) + at(key) + " = " + read + " has no unit and is read as " + read + unit,
+          "write "
+              + read
+              + nearest
+              + " if you meant that, or "
+              + read
+              + unit
+              + " to silence this warning");
     }
   }
 
   /** What is added to a refusal where the lack of a unit may be its cause. */
   private String alone(String key, String unit) {
     String written = String.valueOf(config.getValue(at(key)).unwrapped()).strip();
-    return written.matches("[1-9]\\d*") ? "; without a unit it is " + unit : "";
+    return written.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
   }
 
   private long bytesAsWritten(String key, long least, long most) {
@@ -215,7 +232,7 @@ public final class Section {
             value < least || value > most
                 ? "must be between " + least + " and " + most + " bytes" + alone(key, "bytes")
                 : null,
-        "a size like 64K, 512M or 2G");
+        "a size such as 64K, 512M or 2G");
   }
 
   /** A list of texts; a text with commas is taken as one, as environment variables have it. */
@@ -235,7 +252,7 @@ public final class Section {
             value.values().stream().anyMatch(amount -> amount < 0 || amount.isNaN())
                 ? "must not be negative"
                 : null,
-        "amounts by name, like gpu = 2 or fpga.devices = [/dev/fpga0]");
+        "named amounts such as gpu = 2 or fpga.devices = [/dev/fpga0]");
   }
 
   /** Those of the {@link #amounts} that name each piece: {@code fpga.devices = [/dev/fpga0]}. */
@@ -291,9 +308,9 @@ public final class Section {
       if (refused == null) {
         return value;
       }
-      problems.refuse(where(key) + shown(key) + " " + refused, null);
+      problems.refuse(where(key) + invalidValue(key) + refused, null);
     } catch (ConfigException | IllegalArgumentException wrongType) {
-      problems.refuse(where(key) + shown(key) + " is not " + expected, null);
+      problems.refuse(where(key) + invalidValue(key) + "expected " + expected, null);
     }
     return reader.apply(defaults);
   }
@@ -302,8 +319,8 @@ public final class Section {
     return Problems.place(config.getValue(at(key)).origin()) + ": ";
   }
 
-  private String shown(String key) {
-    return at(key) + " = " + config.getValue(at(key)).unwrapped();
+  private String invalidValue(String key) {
+    return "invalid value '" + config.getValue(at(key)).unwrapped() + "' for " + at(key) + ": ";
   }
 
   private String at(String key) {

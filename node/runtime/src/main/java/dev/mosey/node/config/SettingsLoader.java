@@ -143,7 +143,7 @@ public final class SettingsLoader {
           && variable.startsWith(VARIABLE)
           && !OTHER_VARIABLES.contains(variable)) {
         problems.warn(
-            variable + " is set, but there is no such setting",
+            "ignoring environment variable " + variable + ": no such setting",
             Nearest.hint(variable, keyOf.keySet()));
       }
     }
@@ -165,18 +165,20 @@ public final class SettingsLoader {
       return config;
     } catch (ConfigException.IO | IOException | UncheckedIOException unreadable) {
       problems.refuse(
-          "the configuration file " + file + " can't be read",
-          "name a file that exists and is yours to read");
+          "cannot read configuration file '" + file + "'",
+          "check that the file exists and that you have permission to read it");
     } catch (ConfigException malformed) {
       if (malformed.getCause() instanceof NotText unclear) {
         String name = malformed.getMessage();
-        problems.refuse(unclear.what(name), unclear.hint(name, "a configuration is a text"));
+        problems.refuse(
+            unclear.what(name), unclear.hint(name, "use a plain text file for the configuration"));
         return ConfigFactory.empty();
       }
-      String message = malformed.getMessage().lines().findFirst().orElse("not readable");
+      String message =
+          malformed.getMessage().lines().findFirst().orElse("cannot parse the configuration file");
       problems.refuse(
           message.replaceFirst("^(.*?): (\\d+): ", "$1:$2: "),
-          "what is wrong after it is found when this is mended");
+          "fix this error and try again; the rest of the file has not been checked");
     }
     return ConfigFactory.empty();
   }
@@ -190,7 +192,7 @@ public final class SettingsLoader {
       if (sign != null) {
         problems.refuse(
             Problems.place(value.origin()) + ": the value of " + key + " begins with " + sign,
-            "type it anew, with plain quotes");
+            "retype the value with plain ASCII quotes, dashes and spaces");
       }
     }
   }
@@ -201,8 +203,8 @@ public final class SettingsLoader {
     }
     ConfigValue value = config.getValue(oldName);
     problems.warn(
-        Problems.place(value.origin()) + ": " + oldName + " is called " + newName,
-        "rename it; the old name still works");
+        Problems.place(value.origin()) + ": " + oldName + " has been renamed to " + newName,
+        "use the new name; the old one still works");
     Config without = config.withoutPath(oldName);
     return without.hasPath(newName) ? without : without.withValue(newName, value);
   }
@@ -219,12 +221,15 @@ public final class SettingsLoader {
         checkKnown(key + ".", inner);
       } else if (section) {
         problems.refuse(
-            Problems.place(value.origin()) + ": " + key + " is a section",
+            Problems.place(value.origin())
+                + ": "
+                + key
+                + " is a section and cannot be set to a value",
             "write " + key + " { ... }");
         noSections.add(key);
       } else {
         problems.refuse(
-            Problems.place(value.origin()) + ": there is no setting " + key,
+            Problems.place(value.origin()) + ": no such setting: " + key,
             Nearest.hint(key, known.keySet()));
       }
     }

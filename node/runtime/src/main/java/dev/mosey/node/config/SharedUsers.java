@@ -25,8 +25,8 @@ public record SharedUsers(
   public void check(Problems problems) {
     if (shared && !isRoot()) {
       problems.refuse(
-          "mosd.users.shared needs a daemon that runs as root",
-          "start it as a service of the machine (docs/sharing.md), or leave mosd.users.shared off");
+          "mosd.users.shared requires the daemon to run as root",
+          "run mosd as a system service (see docs/sharing.md), or turn mosd.users.shared off");
     }
   }
 
@@ -49,7 +49,7 @@ public record SharedUsers(
 
   private static String name(String text) {
     if (!text.isEmpty() && !NAME.matcher(text).matches()) {
-      throw new IllegalArgumentException("'" + text + "' is no name of a user or a group");
+      throw new IllegalArgumentException("invalid user or group name '" + text + "'");
     }
     return text;
   }

@@ -44,7 +44,10 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals()).isEmpty();
     flags.put("host", "2130706433"); // 127.0.0.1 by another name, as Debian's 127.0.1.1 has one
     load(null);
-    assertThat(problems.refusals()).singleElement().asString().contains("is 127.0.0.1 here");
+    assertThat(problems.refusals())
+        .singleElement()
+        .asString()
+        .contains("resolves to the loopback address 127.0.0.1");
   }
 
   @Test
@@ -97,10 +100,13 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .extracting(Problem::what)
         .satisfiesExactlyInAnyOrder(
-            what -> assertThat(what).contains("memory below 1M lets nothing run"),
+            what -> assertThat(what).contains("memory limit is too small: must be at least 1M"),
             what -> assertThat(what).contains("mosd.conf:3", "users.ann is a section"),
             what -> assertThat(what).contains("mosd.conf:4", "cores, memory, running, waiting"),
-            what -> assertThat(what).contains("mosd.conf:5", "cid.cores = -1 must be between"));
+            what ->
+                assertThat(what)
+                    .contains(
+                        "mosd.conf:5", "'-1' for mosd.books.users.cid.cores: must be between"));
   }
 
   @Test
@@ -124,7 +130,7 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .singleElement()
         .asString()
-        .contains(directory.resolve("more.conf") + ":3: mosd.speed");
+        .contains(directory.resolve("more.conf") + ":3: invalid value 'x' for mosd.speed");
   }
 
   @Test
@@ -160,15 +166,17 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .extracting(Problem::what)
         .containsExactlyInAnyOrder(
-            file + ":2: mosd.port = 99999 must be between 0 and 65535",
-            file + ":3: 'boss,home' are not roles",
+            file + ":2: invalid value '99999' for mosd.port: must be between 0 and 65535",
+            file + ":3: invalid value 'boss,home' for mosd.role",
             file
-                + ":6: mosd.cluster.stable-after = soon is not a length of time like 500ms, 10s"
-                + " or 5m",
-            file + ":7: there is no setting mosd.cluster.stable-afterr",
-            file + ":9: 'nowhere' is not a seed: expected HOST:PORT, like 10.0.0.5:17355",
+                + ":6: invalid value 'soon' for mosd.cluster.stable-after: expected a duration such"
+                + " as 500ms, 10s or 5m",
+            file + ":7: no such setting: mosd.cluster.stable-afterr",
+            file + ":9: invalid seed 'nowhere': expected HOST:PORT, like 10.0.0.5:17355",
             "--name: 'a.b' is not a node name: use 1 to 63 of a-z, 0-9, - and _, no dots",
-            file + ":5: a pause shorter than two heartbeats takes healthy nodes for" + " dead");
+            file
+                + ":5: mosd.cluster.heartbeat-pause is less than twice heartbeat-interval, so"
+                + " healthy nodes would appear unreachable");
     assertThat(problems.refusals())
         .extracting(Problem::hint)
         .contains("did you mean mosd.cluster.stable-after?", "use home, host or both");
@@ -212,7 +220,9 @@ final class SettingsLoaderTest {
                 + " PostgreSQL database",
             file + ":5: mosd.store.postgresql.password-file /no/such/file can't be read",
             file + ":6: mosd.store.postgresql.schema = 'Mosey!' is no name",
-            file + ":7: mosd.store.postgresql.connections = 1 must be between 2 and 100",
+            file
+                + ":7: invalid value '1' for mosd.store.postgresql.connections: must be between 2"
+                + " and 100",
             file + ":8: mosd.store.postgresql.right is longer than open-timeout");
   }
 
@@ -236,8 +246,8 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .extracting(Problem::what)
         .hasSize(2)
-        .anyMatch(what -> what.contains("slots = -1 must be between"))
-        .anyMatch(what -> what.contains("speed = fast is not a number"));
+        .anyMatch(what -> what.contains("'-1' for mosd.slots: must be between"))
+        .anyMatch(what -> what.contains("'fast' for mosd.speed: expected a number"));
   }
 
   @Test
@@ -248,8 +258,8 @@ final class SettingsLoaderTest {
     assertThat(problems.warnings())
         .containsExactly(
             new Problem(
-                file + ":1: mosd.seeds is called mosd.seed",
-                "rename it; the old name still works"));
+                file + ":1: mosd.seeds has been renamed to mosd.seed",
+                "use the new name; the old one still works"));
   }
 
   @Test
@@ -267,8 +277,8 @@ final class SettingsLoaderTest {
     assertThat(problems.warnings())
         .containsExactly(
             new Problem(
-                file + ":1: mosd.shutdown.drain = 90 is 90ms",
-                "write 90s if that is meant, else 90ms"));
+                file + ":1: mosd.shutdown.drain = 90 has no unit and is read as 90ms",
+                "write 90s if you meant that, or 90ms to silence this warning"));
   }
 
   @Test
@@ -277,8 +287,11 @@ final class SettingsLoaderTest {
     load(file);
     assertThat(problems.refusals())
         .extracting(Problem::what)
-        .anyMatch(what -> what.endsWith("must be between 1s and 86400s; without a unit it is ms"))
-        .anyMatch(what -> what.endsWith(" bytes; without a unit it is bytes"));
+        .anyMatch(
+            what ->
+                what.endsWith(
+                    "must be between 1s and 86400s (a number without a unit means milliseconds)"))
+        .anyMatch(what -> what.endsWith(" bytes (a number without a unit means bytes)"));
   }
 
   @Test
@@ -289,7 +302,7 @@ final class SettingsLoaderTest {
     assertThat(problems.warnings())
         .containsExactly(
             new Problem(
-                "MOSD_HTPP_PORT is set, but there is no such setting",
+                "ignoring environment variable MOSD_HTPP_PORT: no such setting",
                 "did you mean MOSD_HTTP_PORT?"));
   }
 
@@ -300,8 +313,7 @@ final class SettingsLoaderTest {
         .singleElement()
         .extracting(Problem::what)
         .asString()
-        .startsWith("the configuration file ")
-        .endsWith("can't be read");
+        .isEqualTo("cannot read configuration file '" + directory.resolve("none.conf") + "'");
     Problems others = new Problems();
     Path file = file("mosd {\n port = [\n");
     SettingsLoader.load(flags, file, environment, others);
@@ -340,8 +352,8 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .extracting(Problem::what)
         .containsExactlyInAnyOrder(
-            "MOSD_USERS_ADMINISTRATORS: 'a group' is no name of a user or a group",
-            "MOSD_USERS_MACHINE_OWNER: '-x' is no name of a user or a group",
+            "MOSD_USERS_ADMINISTRATORS: invalid user or group name 'a group'",
+            "MOSD_USERS_MACHINE_OWNER: invalid user or group name '-x'",
             "MOSD_USERS_LOGIN: mosd.users.login must be an absolute path of at most 100"
                 + " characters");
   }
@@ -365,7 +377,7 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .singleElement()
         .extracting(Problem::what, STRING)
-        .contains("is not amounts by name, like gpu = 2 or fpga.devices = [/dev/fpga0]");
+        .contains("expected named amounts such as gpu = 2 or fpga.devices = [/dev/fpga0]");
   }
 
   @Test
@@ -393,9 +405,10 @@ final class SettingsLoaderTest {
     load(file);
     assertThat(problems.refusals())
         .containsExactlyInAnyOrder(
-            new Problem(file + ":1: no resource can be 'GPU'", "use a-z, 0-9 and _, like gpu"),
             new Problem(
-                "--label: no label can be 'two words'",
-                "use letters, digits, -, _ and ., like ssd"));
+                file + ":1: invalid resource name 'GPU'", "use only a-z, 0-9 and _, e.g. gpu"),
+            new Problem(
+                "--label: invalid label name 'two words'",
+                "use only letters, digits, -, _ and dots, e.g. ssd"));
   }
 }

@@ -1,4 +1,4 @@
-# Three nodes, alpha, beta and gamma, with one key in a volume that they share:
+# A cluster of three nodes (alpha, beta and gamma) that share the cluster key through a volume:
 #   mvn -DskipTests package && docker compose -f deploy/container/compose.yaml up --build --detach
 #   docker compose -f deploy/container/compose.yaml exec alpha mosctl status
 x-node: &node
@@ -8,7 +8,7 @@ x-node: &node
     dockerfile: ../../container/Containerfile
   init: true
   restart: on-failure
-  # The drain (60 s), the farewell (10 s), and some.
+  # Allows 60 s to drain and 10 s to leave the cluster, plus a margin.
   stop_grace_period: 100s
 
 services:
@@ -23,7 +23,8 @@ services:
     hostname: beta
     environment: { MOSD_HOST: beta, MOSD_SEED: "alpha:17355,gamma:17355", MOSEY_NODE: "https://beta:7626" }
     volumes: ["beta:/var/lib/mosey", "key:/var/lib/mosey-key"]
-    # Only for the very first start: alpha makes the key and founds the cluster. Later any order is right.
+    # Only needed at the first start, when alpha creates the key and the cluster. After that, the
+    # nodes can start in any order.
     depends_on: { alpha: { condition: service_healthy } }
   gamma:
     <<: *node

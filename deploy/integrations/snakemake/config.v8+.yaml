@@ -1,5 +1,6 @@
-# The profile for Snakemake 8 and later, which takes this file and leaves config.yaml, beside it, to version 7: the same
-# three commands, for its executor cluster-generic (pip install snakemake-executor-plugin-cluster-generic).
+# Mosey profile for Snakemake 8 and later, which reads this file instead of config.yaml. It passes
+# the same three commands to the cluster-generic executor, which you must install:
+#   pip install snakemake-executor-plugin-cluster-generic
 executor: cluster-generic
 cluster-generic-submit-cmd: "mosq submit -o quiet --name {rule} --cores {threads} --memory {resources.mem_mb}M --move never --node-loss fail"
 cluster-generic-status-cmd: "status"

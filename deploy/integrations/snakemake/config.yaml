@@ -1,10 +1,14 @@
-# A profile for Snakemake 7 (config.v8+.yaml is for later ones): snakemake --profile DIRECTORY, with the directory of this file; docs/integrations.md has more.
-# The rules' files must be where every node sees them, in the same place. A job whose node is lost has failed: only
-# Snakemake knows which files it left half written, and begins it again as often as --retries says.
+# Mosey profile for Snakemake 7; later versions use config.v8+.yaml. Run
+# 'snakemake --profile DIRECTORY' with the directory of this file. See docs/integrations.md.
+#
+# The workflow's files must be available at the same path on every node. If a node is lost, Mosey
+# fails its jobs instead of restarting them, because only Snakemake knows which output files are
+# incomplete. Snakemake then reruns them up to --retries times.
 cluster: "mosq submit -o quiet --name {rule} --cores {threads} --memory {resources.mem_mb}M --move never --node-loss fail"
 cluster-status: "status"
 cluster-cancel: "cancel"
-# What a rule needs that says nothing. Snakemake's own default is a gigabyte for each, which few could share a node with.
+# Resources for rules that specify none. With Snakemake's own default of 1 GB per job, few jobs
+# would fit on a node.
 default-resources: [mem_mb=200, disk_mb=1000]
 jobs: 100
 max-status-checks-per-second: 10

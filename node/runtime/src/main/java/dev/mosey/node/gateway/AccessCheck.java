@@ -189,7 +189,7 @@ final class AccessCheck {
     List<String> about = found.get().captures();
     Right needed = NEEDED.get(entry);
     if (needed == null) {
-      throw denied("this can't be asked where several people share the cluster");
+      throw denied("this request is not available to users of a shared cluster");
     }
     return switch (entry) {
       case "POST jobs" -> submit(who, request);
@@ -253,8 +253,9 @@ final class AccessCheck {
                 found.orElseThrow(
                     () ->
                         ApiException.notFound(
-                            "there is no " + id,
-                            "mosq listall shows what there is, mosq history what there was")));
+                            "no such job: " + id,
+                            "run 'mosq listall' to see active jobs, or 'mosq history' for finished"
+                                + " ones")));
   }
 
   private CompletableFuture<ApiRequest> machine(
@@ -329,8 +330,8 @@ final class AccessCheck {
                       () ->
                           ApiResponse.of(
                               ApiException.notFound(
-                                      "there is no last job of " + who.user(),
-                                      "mosq listall shows those of all")
+                                      "no recent job found for user " + who.user(),
+                                      "run 'mosq listall' to see the jobs of all users")
                                   .problem()));
             });
   }
@@ -368,6 +369,6 @@ final class AccessCheck {
   }
 
   private static ApiException denied(String why) {
-    return new ApiException(403, "denied", why, "ask its owner, or an administrator");
+    return new ApiException(403, "denied", why, "ask the owner or an administrator to do this");
   }
 }

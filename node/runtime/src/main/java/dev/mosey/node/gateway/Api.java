@@ -85,10 +85,10 @@ final class Api {
       for (String name : request.query().keySet()) {
         if (!route.parameters().contains(name)) {
           throw ApiException.badRequest(
-              "'" + name + "' is not a parameter of this",
+              "unknown query parameter '" + name + "'",
               route.parameters().isEmpty()
-                  ? "it takes none"
-                  : "it takes " + String.join(", ", new TreeSet<>(route.parameters())));
+                  ? "this route takes no parameters"
+                  : "valid parameters: " + String.join(", ", new TreeSet<>(route.parameters())));
         }
       }
       return;
@@ -149,7 +149,7 @@ final class Api {
     String path = "/mosey/v1/" + String.join("/", request.path());
     if (allowed.isEmpty()) {
       throw ApiException.notFound(
-          "there is no " + path, "GET /mosey/v1/openapi.json lists what there is");
+          "no such route: " + path, "see GET /mosey/v1/openapi.json for the list of routes");
     }
     throw ApiException.notAllowed(path, request.method(), allowed);
   }
@@ -181,11 +181,13 @@ final class Api {
     }
     if (cause instanceof java.util.concurrent.TimeoutException) {
       return ApiResponse.of(
-          ApiException.busy("the node is too busy to answer", "try again").problem());
+          ApiException.busy("the request timed out: the node is too busy", "try again later")
+              .problem());
     }
     LOG.error("event=request-failed method={} path={}", request.method(), request.path(), cause);
     return ApiResponse.of(
-        new ApiException(500, "internal", "the node failed to answer; its log says why", null)
+        new ApiException(
+                500, "internal", "internal error on the node; see its log for details", null)
             .problem());
   }
 }

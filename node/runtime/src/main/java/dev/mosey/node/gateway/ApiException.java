@@ -11,7 +11,7 @@ import java.util.TreeSet;
  */
 class ApiException extends RuntimeException {
   private static final String MANUAL =
-      "--help of the tools and GET /mosey/v1/openapi.json have what can be asked";
+      "see the command's --help, or GET /mosey/v1/openapi.json for the HTTP API";
 
   private final transient Problem problem;
   private final String allow;
@@ -38,8 +38,8 @@ class ApiException extends RuntimeException {
         Problem.of(
             405,
             "method_not_allowed",
-            path + " does not take " + method,
-            "it takes " + String.join(", ", allowed)),
+            "method " + method + " is not allowed for " + path,
+            "use " + String.join(" or ", allowed)),
         list);
   }
 

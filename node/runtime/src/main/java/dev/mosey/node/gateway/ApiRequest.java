@@ -35,7 +35,8 @@ record ApiRequest(
       case "false", "0", "no" -> false;
       default ->
           throw ApiException.badRequest(
-              "'" + name + "' must be true or false, was '" + query.get(name) + "'", null);
+              "invalid value '" + query.get(name) + "' for '" + name + "': expected true or false",
+              null);
     };
   }
 
@@ -58,7 +59,8 @@ record ApiRequest(
 
   private static ApiException outside(String name, String text, Object min, Object max) {
     return ApiException.badRequest(
-        "'" + name + "' must be a number from " + min + " to " + max + ", was '" + text + "'",
+        "invalid value '%s' for '%s': expected a number from %s to %s"
+            .formatted(text, name, min, max),
         null);
   }
 
@@ -91,7 +93,7 @@ record ApiRequest(
     } catch (IllegalArgumentException wrong) {
       throw ApiException.badRequest(
           body.length == 0 ? "the request has no body" : wrong.getMessage(),
-          "the body must be one JSON object, as the manual has it");
+          "send one JSON object; see GET /mosey/v1/openapi.json for its fields");
     }
   }
 
@@ -161,7 +163,7 @@ record ApiRequest(
     try {
       return java.net.URLDecoder.decode(text, java.nio.charset.StandardCharsets.UTF_8);
     } catch (IllegalArgumentException malformed) {
-      throw ApiException.badRequest("the address has a malformed %-sequence", null);
+      throw ApiException.badRequest("invalid percent-encoding in the URL", null);
     }
   }
 }

@@ -94,7 +94,8 @@ final class AttachedApi {
   }
 
   private static CompletableFuture<ApiResponse> refuse() {
-    throw ApiException.badRequest("this is a stream: ask for it over HTTP", null);
+    throw ApiException.badRequest(
+        "this route is a stream and must be requested directly over HTTP", null);
   }
 
   /** Whether a request is for here. */
@@ -111,8 +112,8 @@ final class AttachedApi {
     ProcessId id = ProcessId.parse(parsed.path().get(1));
     if (open.get() >= streamsMost) {
       throw ApiException.away(
-          "this node serves " + streamsMost + " streams of attached programs already",
-          "ask another node; three quarters of " + CONNECTIONS + " is the bound");
+          "this node has reached its limit of " + streamsMost + " streams for attached jobs",
+          "use another node, or raise " + CONNECTIONS + " (the limit is 75% of that setting)");
     }
     if (parsed.method().equals("GET")) {
       request.discardEntityBytes(system);
@@ -213,7 +214,8 @@ final class AttachedApi {
                     broken.getCause() instanceof ApiException refused
                         ? refused
                         : ApiException.away(
-                            id + " can't be reached where it runs", "the node's log says why"));
+                            "cannot send input to " + id + " on its host",
+                            "see the node's log for details"));
               } catch (InterruptedException ended) {
                 Thread.currentThread().interrupt();
               } finally {
@@ -308,8 +310,8 @@ final class AttachedApi {
     if (!JobView.ATTACHED.equals(job.cantMove())) {
       throw new CompletionException(
           ApiException.refused(
-              job.id() + " is not attached: its output is kept",
-              "mosq logs -f " + job.id() + " follows it"));
+              "cannot attach to " + job.id() + ": it is a batch job",
+              "run 'mosq logs -f " + job.id() + "' to follow its output"));
     }
   }
 
@@ -324,12 +326,12 @@ final class AttachedApi {
             (found, failed) -> {
               if (failed != null) {
                 throw ApiException.away(
-                    "the home of " + id + " does not answer", "try again later");
+                    "the home node of " + id + " is not responding", "try again later");
               }
               return found.orElseThrow(
                   () ->
                       ApiException.notFound(
-                          "there is no " + id, "mosq listall shows what there is"));
+                          "no such job: " + id, "run 'mosq listall' to see job IDs"));
             });
   }
 

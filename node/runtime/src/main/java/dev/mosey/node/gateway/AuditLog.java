@@ -81,7 +81,7 @@ final class AuditLog {
   private CompletableFuture<ApiResponse> all(ApiRequest request, ClusterQueries everywhere) {
     int limit = (int) request.number("limit", 100, 1, LINES_MOST);
     if (directory == null) {
-      List<String> why = List.of("this cluster is one person's: nothing is written down");
+      List<String> why = List.of("no audit log is kept because this is a single-user cluster");
       return CompletableFuture.completedFuture(
           ApiResponse.ok(new Page<>(List.of(), null, null, why)));
     }

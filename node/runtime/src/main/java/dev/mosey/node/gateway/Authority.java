@@ -34,15 +34,15 @@ record Authority(Function<String, Optional<Person>> people, boolean shared, Set<
       throw new ApiException(
           403,
           "forbidden",
-          "this node is not called '" + withoutPort(host) + "'",
-          "ask it by its address");
+          "this node does not accept requests for host name '" + withoutPort(host) + "'",
+          "connect to the node by its IP address");
     }
     if (origin != null && !hosts.contains(withoutPort(origin.replaceFirst("^https?://", "")))) {
       throw new ApiException(
           403,
           "forbidden",
-          "a page of another site may not ask this node",
-          "open the page of this node");
+          "cross-origin requests are not allowed",
+          "open the web page that this node serves");
     }
     Optional<Person> who = token(authorization).flatMap(people);
     if (who.isPresent() || isOpen(method, path)) {
@@ -52,17 +52,19 @@ record Authority(Function<String, Optional<Person>> people, boolean shared, Set<
         ? new ApiException(
             401,
             "unauthorised",
-            authorization == null ? "this needs a token of yours" : "this token is not valid",
-            "moskey token prints one on a machine of the cluster; it ends some day, and when the"
-                + " cluster's key is changed")
+            authorization == null
+                ? "authentication required: no personal token was sent"
+                : "invalid or expired token",
+            "run 'moskey token' on a cluster node to get a token; tokens expire, and rotating the"
+                + " cluster key revokes them")
         : new ApiException(
             401,
             "unauthorised",
             authorization == null
-                ? "this needs the cluster's key"
-                : "this is not the cluster's key",
-            "moskey invite on one of its nodes prints a line that brings it; curl gives it as"
-                + " Authorization: Bearer $(moskey show --token)");
+                ? "authentication required: no token was sent"
+                : "authentication failed: wrong cluster key or token",
+            "run 'moskey invite' on a cluster node for a command that installs the key; with curl,"
+                + " send 'Authorization: Bearer $(moskey show --token)'");
   }
 
   private static boolean isOpen(String method, String path) {

@@ -118,7 +118,7 @@ final class ClusterFeed {
         .handle(
             (page, failure) -> {
               if (failure == null && place == null && !fromTheBeginning) {
-                events.missed(node, node + " has come");
+                events.missed(node, "node " + node + " became reachable");
               }
               took(node, opening, failure == null ? page : null);
               return null;
@@ -157,7 +157,7 @@ final class ClusterFeed {
           .thenApply(
               answer -> {
                 if (answer.status() != 200) {
-                  throw ApiException.away(node + " has no events", null);
+                  throw ApiException.away("cannot read events from node " + node, null);
                 }
                 return Json.parse(answer.body(), Page.class);
               });

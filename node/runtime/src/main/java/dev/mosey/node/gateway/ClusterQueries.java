@@ -77,8 +77,7 @@ final class ClusterQueries {
   CompletableFuture<ApiResponse> pass(NodeName node, ApiRequest request, Duration patience) {
     MembershipView.Node member = node(node);
     if (!member.reachable()) {
-      throw ApiException.away(
-          note(member), "what is there can be read and changed again when it is back");
+      throw ApiException.away(note(member), "try again when the node is back");
     }
     return federation.call(node, request, patience);
   }
@@ -91,7 +90,7 @@ final class ClusterQueries {
   MembershipView.Node node(NodeName name) {
     MembershipView.Node node = known().get(name);
     if (node == null) {
-      throw ApiException.notFound("there is no node " + name, "mosctl status lists the nodes");
+      throw ApiException.notFound("no such node: " + name, "run 'mosctl status' to list the nodes");
     }
     return node;
   }
@@ -154,7 +153,7 @@ final class ClusterQueries {
         .thenCompose(
             answer -> {
               if (answer.status() != 200) {
-                throw ApiException.away(node + " could not answer", null);
+                throw ApiException.away("request to node " + node + " failed", null);
               }
               T[] part = Json.parse(answer.body(), type);
               found.addAll(List.of(part));
@@ -201,7 +200,7 @@ final class ClusterQueries {
                 switch (answer.status()) {
                   case 200 -> Optional.of(Json.parse(answer.body(), JobView.class));
                   case 404 -> Optional.empty();
-                  default -> throw ApiException.away(home + " could not answer", null);
+                  default -> throw ApiException.away("request to node " + home + " failed", null);
                 });
   }
 
@@ -230,8 +229,8 @@ final class ClusterQueries {
               for (MembershipView.Node node : away) {
                 if (node.awaySinceMillis() >= since) {
                   throw ApiException.away(
-                      note(node) + ", and may have what was submitted last",
-                      "mosq list names yours");
+                      note(node) + " and may have the most recent job",
+                      "specify a job ID; run 'mosq listall' to see job IDs");
                 }
               }
               return newest;
@@ -264,7 +263,11 @@ final class ClusterQueries {
                 .thenApply(rows -> new Part(member, rows.items(), rows.next(), null))
                 .exceptionally(
                     failure ->
-                        new Part(member, List.of(), null, member.name() + " does not answer")));
+                        new Part(
+                            member,
+                            List.of(),
+                            null,
+                            "node " + member.name() + " is not responding")));
       }
     }
     return all(parts).thenApply(found -> merge(found, query));
@@ -286,7 +289,7 @@ final class ClusterQueries {
                 return rows(node, request, query, found, atOnce / 2);
               }
               if (answer.status() != 200) {
-                throw ApiException.away(node + " could not answer", null);
+                throw ApiException.away("request to node " + node + " failed", null);
               }
               Page<JobView> page = JobsApi.JobPage.parse(answer);
               found.addAll(page.items());
@@ -388,7 +391,7 @@ final class ClusterQueries {
                       return Optional.empty();
                     }
                     if (failure != null || job.isEmpty()) {
-                      notes.add("there is no " + id);
+                      notes.add("no such job: " + id);
                       return Optional.empty();
                     }
                     return job;
@@ -412,7 +415,7 @@ final class ClusterQueries {
   static String missing(NodeName home, Throwable failure) {
     return cause(failure) instanceof ApiException said
         ? said.getMessage()
-        : home + " does not answer";
+        : "node " + home + " is not responding";
   }
 
   private static Throwable cause(Throwable failure) {
@@ -424,9 +427,10 @@ final class ClusterQueries {
     String since =
         member.awaySinceMillis() == 0
             ? ""
-            : " since "
-                + Instant.ofEpochMilli(member.awaySinceMillis()).truncatedTo(ChronoUnit.SECONDS);
-    return member.name() + " is away" + since;
+            : " (since "
+                + Instant.ofEpochMilli(member.awaySinceMillis()).truncatedTo(ChronoUnit.SECONDS)
+                + ")";
+    return "node " + member.name() + " is unreachable" + since;
   }
 
   /** The same, and how much a list of what is to run lacks by it, as far as that is known. */
@@ -442,7 +446,7 @@ final class ClusterQueries {
                 note(away)
                     + (count == 0
                         ? ""
-                        : ": " + count + (count == 1 ? " waits" : " wait") + " there"));
+                        : "; it has " + count + (count == 1 ? " pending task" : " pending tasks")));
   }
 
   private static Map<String, String> cursors(String after) {
@@ -457,7 +461,8 @@ final class ClusterQueries {
           .forEach(entry -> cursors.put(entry.getKey(), entry.getValue().asText()));
       return cursors;
     } catch (IllegalArgumentException | java.io.IOException e) {
-      throw ApiException.badRequest("'after' is not what an earlier page gave as next", null);
+      throw ApiException.badRequest(
+          "invalid value for 'after': expected the 'next' value of the previous page", null);
     }
   }
 

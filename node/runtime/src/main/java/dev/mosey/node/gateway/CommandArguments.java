@@ -52,17 +52,17 @@ final class CommandArguments {
     for (Map.Entry<String, String> each : env.entrySet()) {
       long length = (long) bytes(each.getKey()) + 1 + bytes(each.getValue());
       if (length > ONE_BYTES_MOST) {
-        throw tooLong("the variable " + each.getKey(), length);
+        throw tooLong("environment variable " + each.getKey(), length);
       }
       all += length + 1 + POINTER_BYTES;
     }
     if (all + line > ALL_BYTES_MOST) {
       throw ApiException.refused(
-          "arguments and environment are "
+          "arguments and environment are too long: "
               + (all + line)
-              + " bytes together: Linux takes "
+              + " bytes in total, and Linux allows "
               + ALL_BYTES_MOST,
-          "put them into a file that travels along, with --in or --stdin");
+          "put the data in a file and send it with --in or --stdin");
     }
   }
 
@@ -86,8 +86,13 @@ final class CommandArguments {
 
   private static ApiException tooLong(String what, long bytes) {
     return ApiException.refused(
-        what + " is " + bytes + " bytes long: Linux takes " + ONE_BYTES_MOST + " for one argument",
-        "put it into a file that travels along, with --in or --stdin");
+        what
+            + " is too long: "
+            + bytes
+            + " bytes, and Linux allows "
+            + ONE_BYTES_MOST
+            + " per argument",
+        "put the data in a file and send it with --in or --stdin");
   }
 
   private static int bytes(String text) {

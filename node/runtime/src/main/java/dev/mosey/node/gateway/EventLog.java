@@ -106,19 +106,19 @@ final class EventLog {
 
   private Part part(String place, int max) {
     if (!place.startsWith(prefix)) {
-      return lost("these events are of another node, or of an earlier run of this one");
+      return lost("the event ID is from another node, or from before this node restarted");
     }
     long number;
     try {
       number = Long.parseLong(place.substring(prefix.length()));
     } catch (NumberFormatException malformed) {
-      return lost("'" + place + "' is no id of an event");
+      return lost("invalid event ID '" + place + "'");
     }
     if (number < 0 || number > last) {
-      return lost("'" + place + "' is no id of an event");
+      return lost("invalid event ID '" + place + "'");
     }
     if (number < last - entries.size()) {
-      return lost("more events came than are kept");
+      return lost("the event buffer overflowed and older events were dropped");
     }
     List<Entry> items =
         entries.stream().filter(entry -> entry.number() > number).limit(max).toList();

@@ -77,8 +77,8 @@ final class EventStream {
   CompletionStage<HttpResponse> open(String lastId) {
     if (watchers.get() >= settings.watchers()) {
       throw ApiException.busy(
-          watchers.get() + " clients follow the events already",
-          "come again, or ask another node; mosd.gateway.event-watchers is the bound");
+          "too many event stream clients: " + watchers.get() + " are already connected",
+          "try again later, use another node, or raise mosd.gateway.event-watchers");
     }
     String from = lastId == null || lastId.isBlank() ? log.now() : lastId.trim();
     return feed.wanted()

@@ -45,8 +45,8 @@ final class Federation {
           new ApiException(
               413,
               TOO_LARGE,
-              "the request is too large to be passed on to " + node,
-              "send it to that node itself"));
+              "the request is too large to forward to node " + node,
+              "send the request directly to that node"));
     }
     long call = calls.incrementAndGet();
     CompletableFuture<ApiResponse> answer = new CompletableFuture<>();
@@ -67,7 +67,8 @@ final class Federation {
               pending.remove(call);
               if (failure instanceof TimeoutException) {
                 throw ApiException.away(
-                    node + " does not answer", "mosctl status tells which nodes are up");
+                    "node " + node + " is not responding",
+                    "run 'mosctl status' to see which nodes are up");
               }
               return response;
             });
@@ -97,8 +98,8 @@ final class Federation {
                 new ApiException(
                         500,
                         TOO_LARGE,
-                        "the answer is too large to be passed between nodes",
-                        "ask that node itself, or for a smaller page")
+                        "the response is too large to forward between nodes",
+                        "query that node directly, or request a smaller page")
                     .problem());
     post.send(caller.node(), new CallAnswer(call, sent.status(), sent.body()));
   }

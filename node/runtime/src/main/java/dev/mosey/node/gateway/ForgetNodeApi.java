@@ -76,8 +76,10 @@ final class ForgetNodeApi {
                         node,
                         "message",
                         deaf.isEmpty()
-                            ? "every home gives out again what " + node + " ran"
-                            : "not told: " + String.join(", ", deaf),
+                            ? node + " is forgotten; the tasks that ran there are treated as lost"
+                            : node
+                                + " is forgotten, but these nodes were not notified: "
+                                + String.join(", ", deaf),
                         "left",
                         List.of())));
   }
@@ -94,11 +96,11 @@ final class ForgetNodeApi {
       throw new ApiException(
           409,
           "still_there",
-          node + " answers: what runs there runs",
-          "forget is for a node that is gone; use mosctl drain and shutdown");
+          "cannot forget node " + node + ": it is still reachable",
+          "to remove a running node, run 'mosctl drain' and 'mosctl shutdown' first");
     }
     String message =
-        "from now on the job records of " + node + " are obeyed by " + String.join(", ", told);
+        "the new job records of " + node + " are now accepted by " + String.join(", ", told);
     return ApiResponse.ok(Map.of("node", node, "message", message, "left", List.of()));
   }
 

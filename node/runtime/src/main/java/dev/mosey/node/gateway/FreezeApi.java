@@ -72,8 +72,8 @@ final class FreezeApi {
             array -> {
               if (id.isWholeJob() && array.isPresent() || id.first() != id.last()) {
                 throw ApiException.badRequest(
-                    text + " is more than one process",
-                    "name one task of it: " + id.job() + "." + array.get().indexAt(0));
+                    text + " refers to more than one task",
+                    "specify one array task, such as " + id.job() + "." + array.get().indexAt(0));
               }
               List<Run> tasks = id.positions(array.orElse(null));
               return look(id, text)
@@ -97,8 +97,10 @@ final class FreezeApi {
       default -> {
         if (!"checkpoint".equals(wish.before().move()) && !"live".equals(wish.before().move())) {
           throw ApiException.refused(
-              wish.text() + " can't be checkpointed",
-              "migrate " + wish.text() + " freeze lets it stand still where it is");
+              "cannot checkpoint "
+                  + wish.text()
+                  + ": it was not submitted with --move live or --move checkpoint",
+              "run 'migrate " + wish.text() + " freeze' to suspend it on its host");
         }
         yield freeze(wish, number);
       }
@@ -133,7 +135,9 @@ final class FreezeApi {
         .thenApply(
             found ->
                 found.orElseThrow(
-                    () -> ApiException.notFound("there is no " + text, "mosps shows what runs")));
+                    () ->
+                        ApiException.notFound(
+                            "no such job: " + text, "run 'mosps' to list running tasks")));
   }
 
   private CompletableFuture<JobView> until(Wish wish, Duration patience, Predicate<JobView> done) {
@@ -179,7 +183,7 @@ final class FreezeApi {
                       wish.text()
                           + " cannot be checkpointed and keeps running: "
                           + last.failure().get(),
-                      "mosq why " + wish.text());
+                      "run 'mosq why " + wish.text() + "' for details");
               return undo.get()
                   .thenCompose(undone -> CompletableFuture.<JobView>failedFuture(refused));
             });
@@ -213,19 +217,19 @@ final class FreezeApi {
               if (!isFrozen(job)) {
                 throw notYet(
                     wish,
-                    "has come to no safe point yet",
-                    "it is frozen as soon as it does; migrate "
+                    "has not reached a safe point to checkpoint yet",
+                    "the job will be frozen when it reaches one; run 'migrate "
                         + wish.text()
-                        + " continue takes that back");
+                        + " continue' to cancel the request");
               }
               return job.host() == null
-                  ? packed(wish, job, "is frozen")
+                  ? packed(wish, job, "was frozen")
                   : result(
                       wish,
                       job,
-                      "stands still at "
+                      "is suspended on "
                           + job.host()
-                          + ": it can't be packed, so it keeps its slot and its memory",
+                          + ": it cannot be checkpointed, so it keeps its slot and memory",
                       null,
                       null);
             });
@@ -244,10 +248,10 @@ final class FreezeApi {
               if (!wish.isNew(job.checkpoint())) {
                 throw notYet(
                     wish,
-                    "has come to no safe point yet",
-                    "its checkpoint is taken as soon as it does");
+                    "has not reached a safe point to checkpoint yet",
+                    "the checkpoint will be taken when the job reaches one");
               }
-              return packed(wish, job, "is checkpointed");
+              return packed(wish, job, "was checkpointed");
             });
   }
 
@@ -257,7 +261,12 @@ final class FreezeApi {
             job -> {
               if (hasEnded(job)) {
                 // Its home has let it go on, and there was little left to do.
-                return result(wish, job, "went on, and is " + job.state(), null, null);
+                return result(
+                    wish,
+                    job,
+                    "resumed and has already finished (state: " + job.state() + ")",
+                    null,
+                    null);
               }
               boolean runs = "running".equals(job.state());
               return result(
@@ -265,8 +274,8 @@ final class FreezeApi {
                   job,
                   runs
                       ? String.format(
-                          Locale.ROOT, "goes on at %s after %.0f ms", job.host(), wish.millis())
-                      : "goes on as soon as a host has room for it",
+                          Locale.ROOT, "resumed on %s after %.0f ms", job.host(), wish.millis())
+                      : "will resume as soon as a node has capacity",
                   runs ? wish.millis() / 1000 : null,
                   null);
             });
@@ -274,8 +283,11 @@ final class FreezeApi {
 
   private static MigrateResult packed(Wish wish, JobView job, String what) {
     JobView.Checkpoint kept = job.checkpoint();
-    String size = kept == null ? "it begins again" : size(kept.bytes()) + " at its home";
-    String line = String.format(Locale.ROOT, "%s: %s, in %.0f ms", what, size, wish.millis());
+    String size =
+        kept == null
+            ? "no checkpoint was saved, so it will restart from the beginning"
+            : size(kept.bytes()) + " saved on its home node";
+    String line = String.format(Locale.ROOT, "%s in %.0f ms: %s", what, wish.millis(), size);
     return result(wish, job, line, wish.millis() / 1000, kept == null ? null : kept.bytes());
   }
 
@@ -289,8 +301,8 @@ final class FreezeApi {
     return new ApiException(
         NOT_YET,
         "ended",
-        wish.text() + " has ended: it is " + job.state(),
-        "mosq show " + wish.text());
+        wish.text() + " has already finished (state: " + job.state() + ")",
+        "run 'mosq show " + wish.text() + "' for details");
   }
 
   private static ApiException notYet(Wish wish, String what, String hint) {

@@ -366,7 +366,7 @@ public final class Gateway {
                 ended
                     .map(ApiResponse::ok)
                     .orElseThrow(
-                        () -> new ApiException(409, "not_ended", job + " has not ended", null)));
+                        () -> new ApiException(409, "not_ended", job + " has not finished", null)));
   }
 
   /** A call of another node, or the answer to one of ours; may be called by any thread. */
@@ -380,7 +380,8 @@ public final class Gateway {
       }
       case CallAnswer answer -> federation.answered(answer);
       case Object other ->
-          throw new IllegalArgumentException("not for the gateway: " + other.getClass());
+          throw new IllegalArgumentException(
+              "unexpected message for the gateway: " + other.getClass());
     }
   }
 }

@@ -64,7 +64,8 @@ public record GatewaySettings(
       case "never" -> MoveMode.NEVER;
       case "restart" -> MoveMode.RESTART;
       case "live" -> MoveMode.LIVE;
-      default -> throw new IllegalArgumentException("use never, restart or live, not " + word);
+      default ->
+          throw new IllegalArgumentException("expected never, restart or live, not '" + word + "'");
     };
   }
 

@@ -112,12 +112,17 @@ final class Health {
               "no_cluster",
               sources.self() + " has not joined a cluster yet",
               blocked.isEmpty()
-                  ? "it knocks at its seeds and at the members it remembers: is a majority running?"
+                  ? "the node keeps trying its seeds and known members; check that a majority of"
+                        + " them is running"
                   : blocked.getFirst(),
               false));
     } else if (!status.equals("up")) {
       found.add(
-          new Finding("not_up", sources.self() + " is " + status + ", not up", "try again", false));
+          new Finding(
+              "not_up",
+              sources.self() + " is not up (cluster status: " + status + ")",
+              "try again later",
+              false));
     }
   }
 
@@ -125,16 +130,19 @@ final class Health {
     if (books == null) {
       found.add(
           new Finding(
-              "books_silent", "the home does not answer", "its log says what it does", false));
+              "books_silent",
+              "the node's job queue is not responding",
+              "see the node's log for details",
+              false));
     } else if (books.closing()) {
       found.add(
-          new Finding("shutting_down", "the node is shutting down", "ask another node", false));
+          new Finding("shutting_down", "the node is shutting down", "use another node", false));
     } else if (!books.open()) {
       found.add(
           new Finding(
               "books_closed",
               "the job records are not open",
-              "the log says why; they are opened again by themselves",
+              "see the node's log for the cause; the node reopens them automatically",
               false));
     }
   }
@@ -142,7 +150,11 @@ final class Health {
   private void surroundings(List<Finding> found) {
     for (NodeName node : sources.cluster().get().unreachable()) {
       found.add(
-          new Finding("unreachable", node + " does not answer", "mosctl status has more", true));
+          new Finding(
+              "unreachable",
+              "node " + node + " is unreachable",
+              "run 'mosctl status' for details",
+              true));
     }
     if (!sources.takesNewWork().get()) {
       found.add(
@@ -156,8 +168,8 @@ final class Health {
       found.add(
           new Finding(
               "weak_supervision",
-              "supervision of processes is " + sources.supervision(),
-              "install a C compiler and build Mosey again",
+              "process supervision is " + sources.supervision(),
+              "install a C compiler and rebuild Mosey",
               true));
     }
   }

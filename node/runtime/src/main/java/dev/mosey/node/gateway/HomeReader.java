@@ -190,7 +190,7 @@ final class HomeReader implements JobReader {
     try {
       return Long.parseUnsignedLong(after);
     } catch (NumberFormatException malformed) {
-      throw new IllegalArgumentException("'" + after + "' is no place in the history", malformed);
+      throw new IllegalArgumentException("invalid history cursor '" + after + "'", malformed);
     }
   }
 
@@ -211,8 +211,8 @@ final class HomeReader implements JobReader {
               }
               if (element == ProcessId.SINGLE && found.get().array() != null) {
                 throw ApiException.badRequest(
-                    job + " is an array: each of its tasks has an output of its own",
-                    "ask for one, like "
+                    job + " is a job array, and each array task has its own output",
+                    "specify one array task, such as "
                         + job
                         + "."
                         + ArraySpec.parse(found.get().array()).indexAt(0));
@@ -239,7 +239,7 @@ final class HomeReader implements JobReader {
     if (attempt > last) {
       throw ApiException.notFound(
           job.id() + " has no attempt " + attempt,
-          last == 0 ? "it has not been started yet" : "its last is " + last);
+          last == 0 ? "the job has not started yet" : "the latest attempt is " + last);
     }
   }
 

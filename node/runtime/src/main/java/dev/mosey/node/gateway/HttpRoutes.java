@@ -113,7 +113,8 @@ final class HttpRoutes {
         "GET",
         "events",
         (request, none) -> {
-          throw ApiException.badRequest("events are a stream: ask for them over HTTP", null);
+          throw ApiException.badRequest(
+              "the event stream must be requested directly over HTTP", null);
         });
     return new EventStream(
         parts.events().all(),

@@ -258,8 +258,8 @@ final class HttpServer {
     return new ApiException(
         413,
         "too_large",
-        "the request's body is larger than " + settings.bodyBytesMax() + " bytes",
-        "PUT /mosey/v1/blobs takes large files; mosd.gateway.body-bytes is the bound");
+        "the request body exceeds the limit of " + settings.bodyBytesMax() + " bytes",
+        "upload large files with PUT /mosey/v1/blobs, or raise mosd.gateway.body-bytes");
   }
 
   private static void onlyRead(String method, String path) {
@@ -277,8 +277,8 @@ final class HttpServer {
       throw new ApiException(
           415,
           "unsupported_type",
-          "the request's body is " + media + ", not JSON",
-          "send it with Content-Type: application/json");
+          "unsupported content type " + media + ": expected JSON",
+          "send the header 'Content-Type: application/json'");
     }
   }
 
@@ -312,15 +312,15 @@ final class HttpServer {
     }
     if (value.length() > WORD_MAX || value.chars().anyMatch(Character::isISOControl)) {
       throw ApiException.badRequest(
-          "the header " + name + " must have at most " + WORD_MAX + " printable characters",
-          "leave it out or shorten it");
+          "invalid " + name + " header: expected at most " + WORD_MAX + " printable characters",
+          "shorten or omit the header");
     }
     return value;
   }
 
   private static ApiException nothing(String path) {
     return ApiException.notFound(
-        "there is no " + path, "GET " + PREFIX + "/openapi.json lists what there is");
+        "no such route: " + path, "see GET " + PREFIX + "/openapi.json for the list of routes");
   }
 
   private CompletionStage<HttpResponse> answer(Asker who, ApiRequest request) {
@@ -345,10 +345,12 @@ final class HttpServer {
       return new ApiException(
           408,
           "too_slow",
-          "nothing came of the request's body for " + settings.bodyTimeout().toMillis() + " ms",
-          "send it again; mosd.gateway.body-timeout is the bound");
+          "timed out reading the request body: no data for "
+              + settings.bodyTimeout().toMillis()
+              + " ms",
+          "retry the request, or raise mosd.gateway.body-timeout");
     }
-    return ApiException.badRequest("the request's body could not be read", "send it again");
+    return ApiException.badRequest("cannot read the request body", "retry the request");
   }
 
   private static Throwable cause(Throwable failure) {
@@ -364,15 +366,16 @@ final class HttpServer {
     }
     if (cause instanceof IllegalUriException) {
       return problem(
-          Problem.of(400, "bad_request", "the address is malformed", "encode it with %XX"));
+          Problem.of(
+              400, "bad_request", "malformed URL", "percent-encode special characters (%XX)"));
     }
     LOG.error("event=request-failed", cause);
     return problem(
         Problem.of(
             500,
             "internal",
-            "the node failed to answer; its log says why",
-            "look for event=request-failed in it"));
+            "internal error on the node; see its log for details",
+            "search the node's log for event=request-failed"));
   }
 
   /** Output travels between nodes as JSON and leaves the cluster as plain bytes. */

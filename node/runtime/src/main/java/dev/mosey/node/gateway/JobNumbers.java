@@ -104,8 +104,8 @@ final class JobNumbers {
 
   private static ApiException unknown(String number) {
     return ApiException.notFound(
-        "there is no job " + number,
-        "mosq listall shows what there is, mosq history what there was");
+        "no such job: " + number,
+        "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
   /** The id that is meant; the same where it is none by number. */
@@ -127,8 +127,11 @@ final class JobNumbers {
                 throw new ApiException(
                     409,
                     "ambiguous",
-                    String.join(" and ", ids) + " have the same number " + job(text),
-                    "say which of these ids you mean");
+                    "job number "
+                        + job(text)
+                        + " is ambiguous: it matches "
+                        + String.join(" and ", ids),
+                    "use one of these job IDs instead of the number");
               }
               return ids.stream().findFirst().map(one -> one + elements);
             });

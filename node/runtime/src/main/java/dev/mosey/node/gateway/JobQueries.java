@@ -30,8 +30,8 @@ final class JobQueries {
         states.add(State.of(word));
       } catch (IllegalArgumentException e) {
         throw ApiException.badRequest(
-            "'" + word + "' is not a state",
-            "states: waiting held starting running moving frozen done failed cancelled lost"
+            "unknown job state '" + word + "'",
+            "valid states: waiting held starting running moving frozen done failed cancelled lost"
                 + " unknown");
       }
     }
@@ -52,7 +52,7 @@ final class JobQueries {
     String word = request.text(name).orElse(words[0]);
     if (!List.of(words).contains(word)) {
       throw ApiException.badRequest(
-          "'" + word + "' is not what '" + name + "' can be", "use " + String.join(" or ", words));
+          "invalid value '" + word + "' for '" + name + "'", "use " + String.join(" or ", words));
     }
     return word;
   }
@@ -62,8 +62,8 @@ final class JobQueries {
       return request.text(name).map(Instant::parse).orElse(null);
     } catch (DateTimeParseException e) {
       throw ApiException.badRequest(
-          "'" + name + "' must be a time in ISO-8601, was '" + request.query().get(name) + "'",
-          "like 2030-01-31T08:00:00Z");
+          "invalid time '" + request.query().get(name) + "' for '" + name + "'",
+          "use ISO 8601, such as 2030-01-31T08:00:00Z");
     }
   }
 

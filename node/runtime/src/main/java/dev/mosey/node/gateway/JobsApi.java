@@ -229,8 +229,9 @@ final class JobsApi {
                     found.orElseThrow(
                         () ->
                             ApiException.notFound(
-                                "there is no last job: none was submitted here yet",
-                                "mosq listall shows those of all homes"))));
+                                "cannot find the last job: no job has been submitted on this node"
+                                    + " yet",
+                                "run 'mosq listall' to see the jobs of all nodes"))));
   }
 
   private CompletableFuture<ApiResponse> show(Selection id) {
@@ -250,7 +251,7 @@ final class JobsApi {
             job -> {
               if (job.array() == null) {
                 throw ApiException.badRequest(
-                    job.id() + " has no elements: it is no array", "ask for " + job.id());
+                    job.id() + " is not a job array", "request the job itself: " + job.id());
               }
               ArraySpec array = ArraySpec.parse(job.array());
               return reader
@@ -262,7 +263,8 @@ final class JobsApi {
   private static ApiException unknown(Selection id) {
     String text = id.isWholeJob() ? id.job().toString() : id.process().toString();
     return ApiException.notFound(
-        "there is no " + text, "mosq listall shows what there is, mosq history what there was");
+        "no such job: " + text,
+        "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, Selection id) {
@@ -285,13 +287,14 @@ final class JobsApi {
   }
 
   private static int given(Integer value, String name, int least, int most) {
-    String like = "send an object, like {\"" + name + "\": 15}";
+    String like = "send a JSON object such as {\"" + name + "\": 15}";
     if (value == null) {
-      throw ApiException.badRequest("no " + name + " was given", like);
+      throw ApiException.badRequest("missing field '" + name + "'", like);
     }
     if (value < least || value > most) {
       throw ApiException.badRequest(
-          name + " must be from " + least + " to " + most + ", was " + value, like);
+          "invalid " + name + " " + value + ": expected a number from " + least + " to " + most,
+          like);
     }
     return value;
   }
@@ -437,8 +440,7 @@ final class JobsApi {
           case "stderr", "2" -> 2;
           default ->
               throw ApiException.badRequest(
-                  "'" + request.query().get("stream") + "' is not a stream",
-                  "use stdout or stderr");
+                  "unknown stream '" + request.query().get("stream") + "'", "use stdout or stderr");
         };
     long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
     int seen = (int) request.number("seen", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
@@ -481,7 +483,7 @@ final class JobsApi {
         return Json.MAPPER.readValue(
             answer.body(), new com.fasterxml.jackson.core.type.TypeReference<Page<JobView>>() {});
       } catch (java.io.IOException e) {
-        throw new IllegalStateException("another node sent a list that can't be read", e);
+        throw new IllegalStateException("cannot parse the job list from another node", e);
       }
     }
   }

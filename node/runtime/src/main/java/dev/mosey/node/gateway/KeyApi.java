@@ -31,7 +31,7 @@ import java.util.function.Function;
 final class KeyApi {
   private static final Duration STEP_PATIENCE = Duration.ofSeconds(10);
   private static final Duration WHOLE_PATIENCE = Duration.ofSeconds(60);
-  private static final String AGAIN = "moskey rotate again finishes it";
+  private static final String AGAIN = "run 'moskey rotate' again to finish the rotation";
 
   private final ClusterKey key;
   private final Function<ApiRequest, CompletableFuture<ApiResponse>> here;
@@ -83,7 +83,8 @@ final class KeyApi {
           } catch (IllegalStateException past) {
             throw new ApiException(409, "conflict", past.getMessage(), AGAIN);
           } catch (IOException unwritable) {
-            throw ApiException.refused("can't keep the key: " + unwritable.getMessage(), AGAIN);
+            throw ApiException.refused(
+                "cannot save the cluster key: " + unwritable.getMessage(), AGAIN);
           }
         },
         blocking);
@@ -99,11 +100,13 @@ final class KeyApi {
             .toList();
     if (!away.isEmpty() && !force) {
       throw ApiException.refused(
-          everywhere.note(everywhere.node(away.getFirst())) + ", and would keep the old key",
-          "start it, or mosctl forget it; --force changes the key without it");
+          everywhere.note(everywhere.node(away.getFirst())) + " and would keep the old key",
+          "start the node, remove it with 'mosctl forget', or use --force to rotate the key without"
+              + " it");
     }
     if (nodes(force).stream().noneMatch(everywhere::isSelf)) {
-      throw ApiException.busy("this node is in no cluster at this moment", "mosctl status");
+      throw ApiException.busy(
+          "this node is not currently a member of a cluster", "run 'mosctl status' for details");
     }
     return ofAll(force)
         .thenCompose(
@@ -134,7 +137,7 @@ final class KeyApi {
     try {
       return key.makeNext();
     } catch (IOException failed) {
-      throw ApiException.refused(failed.getMessage(), "nothing has changed");
+      throw ApiException.refused(failed.getMessage(), "the cluster key is unchanged");
     }
   }
 
@@ -202,14 +205,15 @@ final class KeyApi {
         found -> {
           if (found.status() == 404) {
             throw ApiException.refused(
-                node + " is of an older version, which can't change its key", "restart it first");
+                "node " + node + " runs an older version that cannot rotate its key",
+                "restart that node with the current version first");
           }
           if (found.status() != 200) {
             Problem problem = Json.parse(found.body(), Problem.class);
             throw new ApiException(
                 409,
                 "unfinished",
-                "the key is not changed: " + node + ": " + problem.title(),
+                "key rotation failed on node " + node + ": " + problem.title(),
                 AGAIN);
           }
           return found;

@@ -123,7 +123,7 @@ final class LinksApi {
       wish.to().forEach(name -> targets.add(everywhere.node(NodeName.of(name)).name()));
     }
     if (targets.contains(from)) {
-      throw ApiException.badRequest("there is no way from " + from + " to itself", null);
+      throw ApiException.badRequest("cannot measure a link from " + from + " to itself", null);
     }
     if (!everywhere.isSelf(from)) {
       return everywhere.pass(from, request, PATIENCE.multipliedBy(Math.max(1, targets.size())));
@@ -188,7 +188,7 @@ final class LinksApi {
     try {
       ApiResponse answer = everywhere.pass(target, question, PATIENCE).join();
       if (answer.status() != 200) {
-        throw ApiException.away("the way to " + target + " can't be measured now", null);
+        throw ApiException.away("cannot measure the link to " + target + " right now", null);
       }
       return answer;
     } catch (CompletionException failed) {
@@ -203,7 +203,8 @@ final class LinksApi {
             return ApiResponse.ok(probe.take(NodeName.of(take.from()), take.blob()));
           } catch (CompletionException | IllegalStateException failed) {
             String why = failed.getCause() == null ? failed.getMessage() : "" + failed.getCause();
-            throw ApiException.away(self + " could not take it: " + why, null);
+            throw ApiException.away(
+                "node " + self + " cannot receive the test image: " + why, null);
           }
         },
         blocking);

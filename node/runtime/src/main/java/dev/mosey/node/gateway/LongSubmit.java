@@ -95,7 +95,8 @@ final class LongSubmit {
           to.writeFieldName(name);
           to.copyCurrentStructure(from);
         } else if (lines != null) {
-          throw ApiException.badRequest("the field '" + LINES + "' is there twice", null);
+          throw ApiException.badRequest(
+              "only one '" + LINES + "' or '" + COMMANDS + "' field is allowed", null);
         } else {
           Lines read = new Lines(name, from);
           lines = store.put(read);
@@ -224,8 +225,8 @@ final class LongSubmit {
         throw new ApiException(
             413,
             "too_large",
-            "the lines have more than " + LINES_BYTES_MAX + " bytes together",
-            "submit them as several jobs, or give the tasks the names of files");
+            "the list of tasks exceeds the limit of " + LINES_BYTES_MAX + " bytes",
+            "split the list into several jobs, or pass file names instead of the data");
       }
       if (count++ == 0) {
         return element;
@@ -238,7 +239,7 @@ final class LongSubmit {
 
     private byte[] line(JsonToken token) throws IOException {
       if (token != JsonToken.VALUE_STRING) {
-        throw malformed("a text");
+        throw malformed("a string");
       }
       String line = text();
       CommandArguments.checkLine(line, count + 1);
@@ -254,7 +255,7 @@ final class LongSubmit {
         words.add(text());
       }
       if (words.isEmpty() || from.currentToken() != JsonToken.END_ARRAY) {
-        throw malformed("a list of texts");
+        throw malformed("a non-empty array of strings");
       }
       return Json.bytes(words);
     }

@@ -22,12 +22,12 @@ public final class MalformedRequests extends ParsingErrorHandler {
   public HttpResponse handle(
       StatusCode status, ErrorInfo error, LoggingAdapter log, ServerSettings settings) {
     String line = error.summary().lines().findFirst().orElse("").replace("`", "");
-    String title = "the request is malformed: " + line;
+    String title = "malformed HTTP request: " + line;
     return HttpServer.problem(
         Problem.of(
             status.intValue(),
             "malformed",
             title.length() > TITLE_MAX ? title.substring(0, TITLE_MAX) : title,
-            "it must be HTTP/1.1 as in RFC 9112"));
+            "send a valid HTTP/1.1 request (RFC 9112)"));
   }
 }

@@ -34,7 +34,7 @@ final class ManagementRoutes implements Function<HttpRequest, CompletionStage<Ht
       return CompletableFuture.completedStage(
           HttpServer.problem(
                   Problem.of(
-                      503, "not_ready", "the node has not joined a cluster yet", "try again"))
+                      503, "not_ready", "the node has not joined a cluster yet", "try again later"))
               .withStatus(StatusCodes.SERVICE_UNAVAILABLE));
     }
     return routesOf(system).apply(request);

@@ -120,7 +120,8 @@ final class MigrateApi {
               return isBack
                   ? ApiResponse.of(
                       ApiException.refused(
-                              text + " did not move: " + job.reason(), "mosq why " + text)
+                              text + " did not migrate: " + job.reason(),
+                              "run 'mosq why " + text + "' for details")
                           .problem())
                   : moved.answer();
             });
@@ -135,10 +136,10 @@ final class MigrateApi {
                 throw new ApiException(
                     CONFLICT,
                     "not_running",
-                    text + " is " + job.state() + ", not running",
+                    "cannot migrate " + text + ": it is " + job.state() + ", not running",
                     "frozen".equals(job.state())
-                        ? "migrate " + text + " continue lets it go on"
-                        : "only what runs can move");
+                        ? "run 'migrate " + text + " continue' to resume it"
+                        : "only running tasks can migrate");
               }
               if ("never".equals(job.move())) {
                 throw neverMoves(text, job);
@@ -160,7 +161,10 @@ final class MigrateApi {
   /** What it would cost, for whoever submits it the next time. */
   private ApiException neverMoves(String text, JobView job) {
     return ApiException.refused(
-        text + " was submitted to stay: elsewhere it would begin again" + lostBy(job),
+        "migration is off for "
+            + text
+            + ": on another node it would restart from the beginning"
+            + lostBy(job),
         "submit it with --move live to migrate it while it runs; --move checkpoint is for programs"
             + " that save their own state, and --move restart starts it over");
   }
@@ -169,7 +173,7 @@ final class MigrateApi {
   private String lostBy(JobView job) {
     return job.started() == null
         ? ""
-        : ": " + Duration.between(job.started(), clock.instant()).toSeconds() + " s of work lost";
+        : ", losing " + Duration.between(job.started(), clock.instant()).toSeconds() + " s of work";
   }
 
   /** The answer to a move, which also says what that has cost. */
@@ -185,7 +189,7 @@ final class MigrateApi {
             moved.to(),
             moved.moved(),
             moved.pauseSeconds(),
-            moved.message() + "; it begins again there" + lost,
+            moved.message() + "; it restarts from the beginning" + lost,
             moved.bytes()));
   }
 
@@ -200,7 +204,8 @@ final class MigrateApi {
   private void check(Wish wish) {
     switch (wish.target() == null ? "" : wish.target()) {
       case "" ->
-          throw ApiException.badRequest("no target was given", "give a node, 'home' or 'out'");
+          throw ApiException.badRequest(
+              "no migration target given", "specify a node name, 'home' or 'out'");
       case "home", "out", "freeze", "continue", "checkpoint", "chkstop", "chkexit" -> {}
       default -> everywhere.node(NodeName.of(wish.target()));
     }
@@ -216,7 +221,7 @@ final class MigrateApi {
                 .thenApply(
                     found ->
                         found.orElseThrow(
-                            () -> ApiException.notFound("there is no " + text, null))),
+                            () -> ApiException.notFound("no such job: " + text, null))),
         job -> !ON_ITS_WAY.contains(job.state()) && wanted.test(job),
         System.nanoTime() + SETTLE_PATIENCE.toNanos());
   }
@@ -254,18 +259,19 @@ final class MigrateApi {
       throw new ApiException(
           CONFLICT,
           NOT_SETTLED,
-          outcome.id() + " stays at " + self + ": " + outcome.failed(),
-          "mosq why " + outcome.id());
+          outcome.id() + " stays on " + self + ": " + outcome.failed(),
+          "run 'mosq why " + outcome.id() + "' for details");
     }
     if (outcome.failed() != null) {
       throw ApiException.refused(
-          outcome.id() + " stays at " + self + ": " + outcome.failed(), "mosq why " + outcome.id());
+          outcome.id() + " stays on " + self + ": " + outcome.failed(),
+          "run 'mosq why " + outcome.id() + "' for details");
     }
     String to = outcome.target().node().value();
     String message =
         String.format(
             Locale.ROOT,
-            "%s moved %s -> %s in %.0f ms",
+            "%s migrated from %s to %s in %.0f ms",
             outcome.id(),
             self,
             to,

@@ -68,7 +68,10 @@ final class MovesApi {
     List<String> missing =
         parts.stream().map(Part::missing).filter(java.util.Objects::nonNull).toList();
     return new Page<>(
-        moves, null, missing, missing.stream().map(node -> node + " does not answer").toList());
+        moves,
+        null,
+        missing,
+        missing.stream().map(node -> "node " + node + " is not responding").toList());
   }
 
   private CompletableFuture<List<MoveView>> here(ApiRequest request) {

@@ -232,22 +232,30 @@ final class NodesApi {
           node, request, Duration.ofSeconds(options.deadlineSeconds().longValue() + 5));
     }
     return switch (verb) {
-      case "block" -> mode(Mode.BLOCKED, null, null, "takes no guests");
+      case "block" -> mode(Mode.BLOCKED, null, null, "is blocked and accepts no new tasks");
       case "noblock", "undrain", "rejoin" ->
           setMode(Mode.OPEN, null, null)
               .thenCompose(now -> word.trust(request))
-              .thenApply(deaf -> said("takes guests" + notTold(deaf), List.of()));
-      case "stay" -> mode(null, true, null, "keeps its processes");
-      case "nostay" -> mode(null, false, null, "gives processes away when that pays");
-      case "lstay" -> mode(null, null, true, "keeps those of its own processes that run there");
-      case "nolstay" -> mode(null, null, false, "gives its own processes away when that pays");
+              .thenApply(deaf -> said("accepts new tasks" + notTold(deaf), List.of()));
+      case "stay" ->
+          mode(null, true, null, "keeps its tasks: automatic migration from this node is off");
+      case "nostay" -> mode(null, false, null, "allows automatic migration of its tasks");
+      case "lstay" ->
+          mode(
+              null,
+              null,
+              true,
+              "keeps its own jobs: automatic migration from this node is off for them");
+      case "nolstay" -> mode(null, null, false, "allows automatic migration of its own jobs");
       case "expel" -> evacuate("expel", id -> true, deadline(request));
       case "isolate" -> isolate();
       case "drain" -> drain(options(request), deadline(request));
       case "shutdown" -> {
         Duration drain = deadline(request);
         yield soon(
-            () -> parts.daemon().shutDown().accept(drain), "drains and shuts down", Map.of());
+            () -> parts.daemon().shutDown().accept(drain),
+            "is draining and will shut down",
+            Map.of());
       }
       case "restart" -> restart(options(request).host());
       case "backup" -> backup(options(request).directory());
@@ -255,9 +263,9 @@ final class NodesApi {
       case "adopt" -> adopt(options(request).directory());
       default ->
           throw ApiException.notFound(
-              "'" + verb + "' is not a verb of a node",
-              "verbs: stay nostay lstay nolstay block noblock isolate rejoin expel drain undrain"
-                  + " shutdown restart forget backup setspeed adopt");
+              "unknown node action '" + verb + "'",
+              "valid actions: stay nostay lstay nolstay block noblock isolate rejoin expel drain"
+                  + " undrain shutdown restart forget backup setspeed adopt");
     };
   }
 
@@ -274,7 +282,8 @@ final class NodesApi {
       return new Verb(60.0, options.speed(), options.directory(), options.host());
     }
     if (!(options.deadlineSeconds() >= 0 && options.deadlineSeconds() <= DEADLINE_MAX)) {
-      throw ApiException.badRequest("deadline_seconds must be from 0 to " + DEADLINE_MAX, null);
+      throw ApiException.badRequest(
+          "invalid deadline_seconds: expected a number from 0 to " + DEADLINE_MAX, null);
     }
     return options;
   }
@@ -282,7 +291,8 @@ final class NodesApi {
   private CompletableFuture<ApiResponse> restart(String host) {
     if (host != null && !NetworkSettings.isOfThisMachine(host)) {
       throw ApiException.refused(
-          "'" + host + "' is no address of " + parts.self(), "ip address lists them there");
+          "'" + host + "' is not an address of node " + parts.self(),
+          "run 'ip address' on that node to list its addresses");
     }
     return CompletableFuture.supplyAsync(() -> parts.daemon().foresight().apply(host), blocking)
         .thenCompose(
@@ -291,12 +301,15 @@ final class NodesApi {
               if (!refusals.isEmpty()) {
                 Problems.Problem first = refusals.getFirst();
                 throw ApiException.refused(
-                    parts.self() + " goes on, for it would not start again: " + first.what(),
+                    "not restarting "
+                        + parts.self()
+                        + " because it would fail to start: "
+                        + first.what(),
                     first.hint());
               }
               return soon(
                   () -> parts.daemon().restart().accept(host),
-                  "restarts: what runs there runs on",
+                  "is restarting; its running commands keep running",
                   Map.of("checked", foreseen.isPresent()));
             });
   }
@@ -306,14 +319,14 @@ final class NodesApi {
         directory,
         target -> {
           parts.daemon().backup().accept(target);
-          return "has a backup in " + target;
+          return "was backed up to " + target;
         });
   }
 
   private CompletableFuture<ApiResponse> adopt(String directory) {
     return with(
         directory,
-        source -> "has opened the job records of " + parts.daemon().adoption().adopt(source));
+        source -> "adopted the job records of " + parts.daemon().adoption().adopt(source));
   }
 
   /** What takes a directory, and its time. */
@@ -340,20 +353,20 @@ final class NodesApi {
       // said below
     }
     throw ApiException.badRequest(
-        "directory must be an absolute path on " + parts.self() + ", was " + directory,
-        "send an object, like {\"directory\": \"/backups/monday\"}");
+        "invalid directory '" + directory + "': expected an absolute path on " + parts.self(),
+        "send a JSON object such as {\"directory\": \"/backups/monday\"}");
   }
 
   private CompletableFuture<ApiResponse> setSpeed(Double speed) {
     if (speed == null || !(speed >= SPEED_MIN && speed <= SPEED_MAX)) {
       throw ApiException.badRequest(
-          "speed must be from " + SPEED_MIN + " to " + SPEED_MAX + ", was " + speed,
-          "send an object, like {\"speed\": 1.5}");
+          "invalid speed " + speed + ": expected a number from " + SPEED_MIN + " to " + SPEED_MAX,
+          "send a JSON object such as {\"speed\": 1.5}");
     }
     return asking
         .<LoadMonitor.Command, Double>ask(
             asking.actors().loads(), replyTo -> new LoadMonitor.SetSpeed(speed, replyTo))
-        .thenApply(set -> said("has speed " + set, List.of()));
+        .thenApply(set -> said("now has speed " + set, List.of()));
   }
 
   private CompletableFuture<ApiResponse> mode(
@@ -390,7 +403,7 @@ final class NodesApi {
             done -> {
               long moved = done.moves().stream().filter(m -> m.failed() == null).count();
               return said(
-                  "gave " + moved + (moved == 1 ? " process" : " processes") + " away" + left(done),
+                  "migrated " + tasks(moved) + " to other nodes" + left(done),
                   List.copyOf(done.left().keySet()));
             });
   }
@@ -419,22 +432,27 @@ final class NodesApi {
 
   private ApiResponse drained(int running, Scheduler.Evacuated done) {
     return running == 0
-        ? said("is drained: nothing runs there", List.of())
-        : said("still runs " + running + left(done), List.copyOf(done.left().keySet()));
+        ? said("is drained: no tasks are running", List.of())
+        : said(
+            "is still running " + tasks(running) + left(done), List.copyOf(done.left().keySet()));
   }
 
-  /** As {@code : 1 can't move, 2 had nowhere to go}; of those that were left then. */
+  private static String tasks(long count) {
+    return count + (count == 1 ? " task" : " tasks");
+  }
+
+  /** As {@code ; 1 cannot migrate, 2 found no available node}; of those that were left then. */
   static String left(Scheduler.Evacuated done) {
     long fixed = done.left().values().stream().filter(StayReason.CANNOT_MOVE::equals).count();
     long homeless = done.left().size() - fixed;
     List<String> parts = new ArrayList<>();
     if (fixed > 0) {
-      parts.add(fixed + " can't move");
+      parts.add(fixed + " cannot migrate");
     }
     if (homeless > 0) {
-      parts.add(homeless + " had nowhere to go");
+      parts.add(homeless + " found no available node");
     }
-    return parts.isEmpty() ? "" : ": " + String.join(", ", parts);
+    return parts.isEmpty() ? "" : "; " + String.join(", ", parts);
   }
 
   /** Waits until no more than so many run here, or the deadline; how many are left. */
@@ -459,7 +477,7 @@ final class NodesApi {
   }
 
   private static String notTold(List<String> deaf) {
-    return deaf.isEmpty() ? "" : "; not told: " + String.join(", ", deaf);
+    return deaf.isEmpty() ? "" : "; these nodes were not notified: " + String.join(", ", deaf);
   }
 
   /** Where a task would go now, in words; for {@code --dry-run}. */
@@ -480,8 +498,9 @@ final class NodesApi {
               answer.put(
                   "message",
                   places.best().isEmpty()
-                      ? "it would wait: " + places.hopeless().orElse("no node has room")
-                      : "it would start on " + places.best().getFirst().node());
+                      ? "the job would wait: "
+                          + places.hopeless().orElse("no node has free capacity")
+                      : "the job would start on " + places.best().getFirst().node());
               DirectoryRules.confinement(spec).ifPresent(note -> answer.put("note", note));
               answer.put("nodes", places.candidates());
               return answer;

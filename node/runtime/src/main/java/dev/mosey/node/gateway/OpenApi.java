@@ -13,18 +13,19 @@ import java.util.function.Function;
 /** Describes the interface from its own table, so that the description can't leave an entry out. */
 final class OpenApi {
   private static final String EVENTS =
-      "What happens in the whole cluster, as server-sent events: the event's kind, and as data an"
-          + " object with event, at, node, job, tasks, count, name, user, state, from, to,"
-          + " incarnation (the number of the attempt), exit, reason, pause_seconds, as far as they"
-          + " apply. Kinds: job-submitted job-started job-moved job-requeued job-changed job-ended,"
-          + " told by the job's home;"
-          + " move, a line of the move ledger, told by the source; tunes-changed, told by the node"
-          + " at which they were; node-up node-away, as the node asked sees it; reread: events are"
-          + " lost (too many came meanwhile, the id is of another node, a node was restarted or has"
-          + " come), read the lists again. Kinds and fields are only ever added. Each event has an"
-          + " id; without Last-Event-ID the stream begins now. Comments are heartbeats. Events of"
-          + " different nodes have no common order. Who reads too slowly is cut off, and may come"
-          + " back with its id.";
+      "Streams cluster-wide events as server-sent events. Each event has an ID, a type and a JSON"
+          + " object with those of these fields that apply: event, at, node, job, tasks, count,"
+          + " name, user, state, from, to, incarnation (the attempt number), exit, reason,"
+          + " pause_seconds. The job's home node reports job-submitted, job-started, job-moved,"
+          + " job-requeued, job-changed and job-ended. The source node of a migration reports move,"
+          + " an entry of its migration log. The node on which tuning parameters were changed"
+          + " reports tunes-changed. The node that serves the stream reports node-up and node-away."
+          + " After reread, fetch the lists again: events were lost because the buffer overflowed,"
+          + " the ID is from another node, or a node restarted or joined. Types and fields may be"
+          + " added but are never removed. Without Last-Event-ID, the stream starts with the next"
+          + " event. Comments are heartbeats. Events from different nodes are not ordered relative"
+          + " to each other. A client that reads too slowly is disconnected and can resume from its"
+          + " last ID.";
 
   private static final Map<String, Object> LAST_EVENT_ID =
       Map.of(
@@ -35,7 +36,7 @@ final class OpenApi {
           "required",
           false,
           "description",
-          "the id that was read last: what came after it follows",
+          "ID of the last event received; the stream resumes after it",
           "schema",
           Map.of("type", "string"));
 
@@ -44,7 +45,7 @@ final class OpenApi {
           "200",
           Map.of(
               "description",
-              "a stream",
+              "Event stream",
               "content",
               Map.of("text/event-stream", Map.of("schema", Map.of("type", "string")))),
           "default",
@@ -141,7 +142,7 @@ final class OpenApi {
   }
 
   private static Map<String, Object> responses(String method, JsonNode schema) {
-    Map<String, Object> done = new LinkedHashMap<>(Map.of("description", "done"));
+    Map<String, Object> done = new LinkedHashMap<>(Map.of("description", "Success"));
     if (schema != null) {
       done.put("content", json(schema));
     }
@@ -151,7 +152,7 @@ final class OpenApi {
   private static Map<String, Object> refused() {
     return Map.of(
         "description",
-        "refused",
+        "Error",
         "content",
         Map.of(
             "application/problem+json",
@@ -185,11 +186,15 @@ final class OpenApi {
     }
     Map<String, String> open =
         Map.of(
-            "/", "a live page of the cluster, for browsers: open /#token=TOKEN",
-            "/alive", "200 while the daemon answers",
-            "/ready", "200 while the node is Up and its job records are open, else 503",
-            "/health", "what is wrong: status ok, degraded or not_ready (503), and problems",
-            "/metrics", "figures for Prometheus");
+            "/", "Web page with the live cluster status; open /#token=TOKEN in a browser",
+            "/alive", "Liveness probe: 200 while the daemon responds",
+            "/ready",
+                "Readiness probe: 200 while the node is up and its job records are open, otherwise"
+                    + " 503",
+            "/health",
+                "Health report: the status (ok, degraded, or not_ready with 503) and a list of"
+                    + " problems",
+            "/metrics", "Metrics in the Prometheus text format");
     open.forEach(
         (path, description) ->
             methods(paths, path)

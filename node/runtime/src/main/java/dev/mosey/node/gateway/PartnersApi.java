@@ -84,11 +84,12 @@ final class PartnersApi {
     String own = now.cluster(self);
     Map<String, String> values = new TreeMap<>();
     if (wish.nodes() == null && !wish.rules()) {
-      throw ApiException.badRequest("nothing was said of " + name, "nodes, priority, may_go, ...");
+      throw ApiException.badRequest(
+          "no settings given for cluster " + name, "set nodes, priority, may_go or may_come");
     }
     if (wish.nodes() == null && !now.names().contains(name)) {
       throw ApiException.refused(
-          "no cluster is named " + name, "setcl " + name + " --nodes LIST says which nodes it has");
+          "no such cluster: " + name, "run 'setcl " + name + " --nodes LIST' to define it");
     }
     if (wish.nodes() != null) {
       values.put(Partners.nodesKey(name), wish.nodes());
@@ -97,8 +98,8 @@ final class PartnersApi {
       Partners then = wish.nodes() == null ? now : named(name, wish.nodes());
       if (name.equals(own) || then.cluster(self).equals(name)) {
         throw ApiException.refused(
-            self + " is in " + name + " itself, and rules are about other clusters",
-            "--node asks a node of another cluster");
+            "cannot set rules for cluster " + name + " from its own node " + self,
+            "rules apply to other clusters; use --node to set them from a node outside " + name);
       }
       Rule before = now.says(own, name) ? now.rule(own, name) : null;
       int usual = before == null ? Partners.PRIORITY_DEFAULT : before.priority();
@@ -125,7 +126,7 @@ final class PartnersApi {
   private Map<String, String> forget(Partners now, String name) {
     String own = now.cluster(self);
     if (!now.names().contains(name)) {
-      throw ApiException.notFound("no cluster is named " + name, "setcl lists them");
+      throw ApiException.notFound("no such cluster: " + name, "run 'setcl' to list the clusters");
     }
     Map<String, String> values = new TreeMap<>();
     values.put(Partners.ruleKey(own, name), "");
@@ -144,7 +145,8 @@ final class PartnersApi {
     }
     if (values.isEmpty()) {
       throw ApiException.refused(
-          "other clusters have rules about " + name, "they are theirs to take back");
+          "cannot remove cluster " + name + ": other clusters have rules for it",
+          "remove those rules first, from a node of each of those clusters");
     }
     return values;
   }
@@ -159,7 +161,7 @@ final class PartnersApi {
               if (!answer.refused().isEmpty()) {
                 throw ApiException.refused(
                     answer.refused().values().stream().distinct().collect(Collectors.joining("; ")),
-                    "setcl --help shows how nodes and rules are written");
+                    "run 'setcl --help' for the syntax of node lists and rules");
               }
               return show();
             });

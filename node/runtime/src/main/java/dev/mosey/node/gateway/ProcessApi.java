@@ -215,14 +215,15 @@ final class ProcessApi {
                     found.orElseThrow(
                         () ->
                             ApiException.notFound(
-                                "there is no " + text, "mosq listall shows what there is"))));
+                                "no such job: " + text, "run 'mosq listall' to see job IDs"))));
   }
 
   /** Asks where it runs, or ran last. */
   private CompletableFuture<ApiResponse> ofHost(Api api, ApiRequest request, JobView job) {
     if (job.host() == null) {
       throw ApiException.refused(
-          job.id() + " is " + job.state() + ", and on no node", "ask again when it runs");
+          job.id() + " is not on any node (state: " + job.state() + ")",
+          "try again when the job is running");
     }
     ApiRequest there =
         new ApiRequest(
@@ -277,7 +278,8 @@ final class ProcessApi {
               .orElseThrow(
                   () ->
                       ApiException.notFound(
-                          "it has no file '" + name + "'", "only what --out names is shown")));
+                          "the job has no output file '" + name + "'",
+                          "only files that match the job's --out patterns are available")));
     }
     List<NamedFiles.Named> found = files.since(since);
     int older = found.size() - FILES_MOST;
@@ -286,6 +288,10 @@ final class ProcessApi {
             found.stream().limit(FILES_MOST).toList(),
             null,
             null,
-            older > 0 ? List.of(older + " older ones are not shown") : null));
+            older > 0
+                ? List.of(
+                    older
+                        + (older == 1 ? " older file is not shown" : " older files are not shown"))
+                : null));
   }
 }

@@ -45,7 +45,7 @@ final class RollbackApi {
         .thenApply(
             answer -> {
               if (answer.status() != 200) {
-                throw new IllegalStateException(home + " cannot prepare its files now");
+                throw new IllegalStateException("the rollback request to node " + home + " failed");
               }
               return Json.parse(answer.body(), Resumption.Answer.class);
             });

@@ -28,7 +28,8 @@ record Selection(JobId job, int first, int last) {
         ProcessId from = ProcessId.parse(text.substring(0, dash));
         int to = Integer.parseUnsignedInt(text.substring(dash + 1));
         if (to < from.task()) {
-          throw ApiException.badRequest("'" + text + "' is an empty range", null);
+          throw ApiException.badRequest(
+              "invalid range '" + text + "': the end is before the start", null);
         }
         return new Selection(from.jobId(), from.task(), to);
       }
@@ -38,7 +39,8 @@ record Selection(JobId job, int first, int last) {
           : new Selection(id.jobId(), -1, -1);
     } catch (NumberFormatException e) {
       throw ApiException.badRequest(
-          "'" + text + "' is not an id", "ids look like alpha.17, alpha.17.3 or alpha.17.3-9");
+          "invalid job ID '" + text + "'",
+          "use an ID such as alpha.17, alpha.17.3 or alpha.17.3-9");
     } catch (IllegalArgumentException e) {
       throw ApiException.badRequest(e.getMessage(), null);
     }
@@ -65,12 +67,12 @@ record Selection(JobId job, int first, int last) {
     }
     if (array == null) {
       throw ApiException.notFound(
-          job + " is no array and has no element " + first, "ask for " + job);
+          job + " is not a job array, so it has no task " + first, "use the job ID " + job);
     }
     int begin = array.below(first);
     int end = array.below(last + 1L);
     if (begin == end) {
-      throw ApiException.notFound(job + " has no such element", "its elements are " + array);
+      throw ApiException.notFound(job + " has no such array task", "valid indices: " + array);
     }
     return List.of(new Run(begin, end - 1));
   }

@@ -28,12 +28,13 @@ final class StagingRules {
     }
     if (kind != Kind.COMMAND || request.attached() != null) {
       throw ApiException.refused(
-          "files are brought only to a command that nobody is attached to",
-          "leave 'in' and 'out' out, or run the program by a command");
+          "--in and --out work only for batch commands, not for attached jobs or Java programs",
+          "omit --in and --out, or submit the program as a batch command");
     }
     if (out.size() > PATTERNS_MAX) {
       throw ApiException.refused(
-          "'out' has more than " + PATTERNS_MAX + " patterns", "** names all below a directory");
+          "too many --out patterns: the limit is " + PATTERNS_MAX,
+          "use ** to match all files under a directory");
     }
     return new Staging(
         request.in(),
@@ -48,16 +49,20 @@ final class StagingRules {
     boolean leadsOut = path.isAbsolute() || path.normalize().startsWith("..");
     if (given.isBlank() || given.length() > PATTERN_MAX || leadsOut) {
       throw ApiException.refused(
-          "'out' must name files below the program's directory, was '" + given + "'",
-          "it is like result.csv, 'plots/*.png' or plots");
+          "invalid --out pattern '"
+              + given
+              + "': expected a relative path inside the job's directory, at most "
+              + PATTERN_MAX
+              + " characters",
+          "use a pattern such as result.csv, 'plots/*.png' or plots");
     }
     String pattern = path.normalize().toString();
     try {
       FileSystems.getDefault().getPathMatcher("glob:" + pattern);
     } catch (PatternSyntaxException malformed) {
       throw ApiException.refused(
-          "'" + given + "' is no pattern: " + malformed.getDescription(),
-          "a backslash before a sign takes away its meaning");
+          "invalid --out pattern '" + given + "': " + malformed.getDescription(),
+          "escape special characters with a backslash");
     }
     return pattern.isEmpty() ? "*" : pattern;
   }
@@ -70,10 +75,10 @@ final class StagingRules {
     boolean address = given.startsWith("http://") || given.startsWith("https://");
     if (given.isBlank() || given.length() > NOTICE_MAX || address && !isAddress(given)) {
       throw ApiException.refused(
-          "'notify' must be a command or an http(s) address of at most "
+          "invalid value for --notify: expected a command or an http(s) URL of at most "
               + NOTICE_MAX
               + " characters",
-          "like 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann', or https://example.org/ended");
+          "for example 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann' or https://example.org/finished");
     }
     return given;
   }

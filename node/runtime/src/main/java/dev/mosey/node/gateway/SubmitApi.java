@@ -157,8 +157,8 @@ final class SubmitApi {
     JobSpec spec = now.specify(kept, env, entries, request.user(), clock.instant());
     if (request.body().length > SPEC_BYTES_MOST && Json.bytes(spec).length > SPEC_BYTES_MOST) {
       throw ApiException.refused(
-          "what is asked for is more than " + SPEC_BYTES_MOST + " bytes long",
-          "name fewer nodes and patterns, and keep what is long in a file");
+          "the job specification exceeds the limit of " + SPEC_BYTES_MOST + " bytes",
+          "list fewer nodes and patterns, and put long values in a file");
     }
     return spec;
   }
@@ -196,8 +196,8 @@ final class SubmitApi {
       DirectoryImage.check(bytes, blobs.files());
     } catch (IOException refused) {
       throw ApiException.refused(
-          "its input files can't be taken: " + refused.getMessage(),
-          "mosd.processes.checkpoint has the bounds");
+          "cannot accept the job's input files: " + refused.getMessage(),
+          "the limits are files-max and bytes-max in mosd.processes.checkpoint");
     }
   }
 
@@ -205,8 +205,8 @@ final class SubmitApi {
   private void checkHome(JobId job) {
     if (everywhere.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
       throw ApiException.refused(
-          "there is no node " + job.home() + ", so " + job + " can't be waited for",
-          "mosctl status lists the nodes");
+          "invalid dependency " + job + ": no such node: " + job.home(),
+          "run 'mosctl status' to list the nodes");
     }
   }
 
@@ -219,7 +219,7 @@ final class SubmitApi {
               || value == null
               || value.indexOf('\0') >= 0) {
             throw ApiException.refused(
-                "'" + name + "' can't be a variable of the environment", null);
+                "invalid name or value for environment variable '" + name + "'", null);
           }
         });
     return new TreeMap<>(env);
@@ -233,8 +233,8 @@ final class SubmitApi {
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
         throw ApiException.refused(
-            "the content " + blob.sha256().substring(0, 12) + "... is not at this node",
-            "PUT /mosey/v1/blobs to the same node first");
+            "blob " + blob.sha256().substring(0, 12) + "... has not been uploaded to this node",
+            "upload it to the same node with PUT /mosey/v1/blobs first");
       }
     }
     NodeName home = request.text("home").map(NodeName::of).orElse(self);
@@ -275,7 +275,8 @@ final class SubmitApi {
             reply -> {
               BooksReply.Accepted accepted = accepted(reply);
               if (forAnother && leavesFiles(spec)) {
-                String note = "it is kept on " + self + ": that is where its files are written";
+                String note =
+                    "the job's home node is " + self + ", so its output files are written there";
                 Optional<String> notes =
                     joined(Optional.of(note), DirectoryRules.confinement(spec));
                 return CompletableFuture.completedFuture(answer(accepted, notes.orElseThrow()));
@@ -299,9 +300,9 @@ final class SubmitApi {
         .orElseThrow(
             () ->
                 ApiException.refused(
-                    self + " keeps no jobs, and no node that does can be reached",
-                    "mosctl status tells which nodes are up; qmd start starts one that keeps"
-                        + " jobs"));
+                    "node " + self + " does not store jobs, and no node that does is reachable",
+                    "run 'mosctl status' to see which nodes are up, or 'qmd start' to start a node"
+                        + " that stores jobs"));
   }
 
   private static boolean leavesFiles(JobSpec spec) {
@@ -317,7 +318,7 @@ final class SubmitApi {
         ? CompletableFuture.completedFuture(Optional.empty())
         : nodes
             .hopeless(spec)
-            .thenApply(why -> why.map(text -> "no node can run this now: " + text))
+            .thenApply(why -> why.map(text -> "no node can currently run this job: " + text))
             .exceptionally(busy -> Optional.empty()) // The job has been accepted regardless.
             .thenApply(hopeless -> joined(hopeless, DirectoryRules.confinement(spec)));
   }
@@ -339,9 +340,10 @@ final class SubmitApi {
     return switch (reply) {
       case BooksReply.Accepted accepted -> accepted;
       case BooksReply.Refused refused -> throw JobsApi.refusal(refused);
-      case BooksReply.Done done -> throw new IllegalStateException("a submit was answered " + done);
+      case BooksReply.Done done ->
+          throw new IllegalStateException("unexpected reply to a submission: " + done);
       case BooksReply.Placed placed ->
-          throw new IllegalStateException("a submit was answered " + placed);
+          throw new IllegalStateException("unexpected reply to a submission: " + placed);
     };
   }
 

@@ -148,8 +148,8 @@ final class SubmitDirectoryCheck {
               + ", so the job uses whatever its host has under that path");
     }
     throw ApiException.refused(
-        "no node could prove that it sees your directory " + path,
-        "submit from a shared directory, send the files with mosq submit --in and --out, or set"
+        "no node could confirm that it shares your directory " + path,
+        "submit from a shared directory, send the files with 'mosq submit --in' and '--out', or set"
             + " MOSEY_FILES=local");
   }
 
@@ -164,7 +164,7 @@ final class SubmitDirectoryCheck {
     if (!isPossible && !named(request).isEmpty()) {
       throw ApiException.refused(
           "only a command that is submitted on its home node's machine can export directories",
-          "send the files with mosq submit --in and --out");
+          "send the files with 'mosq submit --in' and '--out'");
     }
     try {
       return isPossible ? planner.plan(spec.user(), home, cwd, named(request)) : null;
@@ -193,12 +193,12 @@ final class SubmitDirectoryCheck {
     if (path == null) {
       throw ApiException.refused(
           "--files does not apply to a job with --in or --out, which has its own directory",
-          "leave --files out");
+          "omit --files");
     }
     if (namesPaths && request.files() != null && !request.files().equals("export")) {
       throw ApiException.refused(
           "--files " + request.files() + " exports nothing, so it cannot be combined with a path",
-          "leave one of them out");
+          "omit either the mode or the path");
     }
     try {
       return namesPaths ? FilesMode.EXPORT : FilesMode.parse(request.files());

@@ -68,19 +68,19 @@ record SubmitRules(
     List<String> command = request.shown();
     if (kind == Kind.COMMAND && (command.isEmpty() || command.getFirst().isEmpty())) {
       throw ApiException.refused(
-          "no command was given",
-          "give the program and its arguments, like: mosq submit -- sleep 10");
+          "no command given",
+          "specify the program and its arguments, as in 'mosq submit -- sleep 10'");
     }
     if (request.cwd() == null || !request.cwd().startsWith("/")) {
       throw ApiException.refused(
-          "the working directory must be absolute, was " + request.cwd(), null);
+          "invalid working directory '" + request.cwd() + "': expected an absolute path", null);
     }
     List<NodeName> on = nodes(request.on());
     List<NodeName> not = nodes(request.not());
     if (!on.isEmpty() && not.containsAll(on)) {
       throw ApiException.refused(
-          "it may run only where it must not run: no node is left",
-          "leave one of the nodes of --on out of --not");
+          "no node can run the job: --not excludes every node in --on",
+          "remove at least one of the --on nodes from --not");
     }
     MoveMode move = move(request, kind);
     return new JobSpec(
@@ -131,11 +131,16 @@ record SubmitRules(
     }
     if (!(factor > 1 && factor <= RETRY_MEMORY_MAX)) {
       throw ApiException.refused(
-          "retry_memory must be more than 1 and at most " + RETRY_MEMORY_MAX + ", was " + factor,
-          "2 asks for twice as much each time");
+          "invalid retry_memory "
+              + factor
+              + ": expected a factor above 1 and at most "
+              + RETRY_MEMORY_MAX,
+          "use 2 to double the memory request on each retry");
     }
     if (resources(request).memoryMb() == 0) {
-      throw ApiException.refused("retry_memory needs resources.memory_mb", "it is a part of that");
+      throw ApiException.refused(
+          "retry_memory requires a memory request to multiply",
+          "set --memory (resources.memory_mb in the HTTP API)");
     }
     return factor;
   }
@@ -161,7 +166,7 @@ record SubmitRules(
   private static SlurmSpec slurm(SlurmSpec habits) {
     String partition = habits == null ? null : habits.partition();
     if (partition != null && !partition.matches("[\\w.,-]{1,200}")) {
-      throw ApiException.refused("'" + partition + "' is not the name of a partition", null);
+      throw ApiException.refused("invalid partition name '" + partition + "'", null);
     }
     return habits;
   }
@@ -174,8 +179,8 @@ record SubmitRules(
     String name = kind == Kind.COMMAND ? request.shown().getFirst() : "";
     if (name.isEmpty() || name.contains("/") || name.equals(".") || name.equals("..")) {
       throw ApiException.refused(
-          "a script needs a name without a directory, before its arguments",
-          "send \"command\": [\"job.sh\", ...], and no jar");
+          "a script's command must start with a file name without a directory",
+          "send \"command\": [\"job.sh\", ...] and omit 'jar'");
     }
     return request.script();
   }
@@ -185,8 +190,8 @@ record SubmitRules(
     if (request.idleLimitSeconds() != null
         && (kind != Kind.COMMAND || request.attached() != null)) {
       throw ApiException.refused(
-          "only a command whose output is kept can be ended for being idle",
-          "a time limit ends any program");
+          "--idle-limit works only for batch commands, not for attached jobs or Java programs",
+          "use --time-limit instead");
     }
     return millis(request.idleLimitSeconds(), Duration.ZERO, "idle_limit_seconds", 1);
   }
@@ -198,14 +203,16 @@ record SubmitRules(
     boolean one = kind == Kind.COMMAND && request.array() == null && request.listed() < 0;
     if (!one || request.stdin() != null) {
       throw ApiException.refused(
-          "only one command without a kept standard input can be attached",
-          "leave 'attached' out: mosq logs -f follows any job");
+          "an attached job must be a single command: not an array, a Java program or a job with a"
+              + " stdin file",
+          "omit 'attached' and follow the output with 'mosq logs -f'");
     }
     Attached.Terminal terminal = request.attached().terminal();
     if (move.moves() && (move != MoveMode.LIVE || terminal != null)) {
       throw ApiException.refused(
-          "what is attached can't move so: nobody else could go on with its streams",
-          "use live, without a terminal; or leave 'attached' out: mosq logs -f follows any job");
+          "an attached job can migrate only with --move live and without a terminal",
+          "change the migration mode, or submit a batch job and follow its output with 'mosq logs"
+              + " -f'");
     }
     if (terminal != null) {
       within(terminal.rows(), 0, TERMINAL_MOST, "attached.terminal.rows");
@@ -217,8 +224,8 @@ record SubmitRules(
   private static long checkpoint(Double seconds, MoveMode move) {
     if (seconds != null && move != MoveMode.CHECKPOINT && move != MoveMode.LIVE) {
       throw ApiException.refused(
-          "a program that does not save itself can't be checkpointed",
-          "a program that saves itself is submitted with --move checkpoint");
+          "periodic checkpoints require --move live or --move checkpoint",
+          "use --move live, or --move checkpoint if the program saves its own state");
     }
     return millis(seconds, Duration.ZERO, "checkpoint_seconds", 1);
   }
@@ -228,7 +235,7 @@ record SubmitRules(
         .forEach(
             (name, list) -> {
               if (list != null && list.stream().anyMatch(Objects::isNull)) {
-                throw ApiException.refused("'" + name + "' has a null among its texts", null);
+                throw ApiException.refused("'" + name + "' must not contain null", null);
               }
             });
   }
@@ -281,11 +288,11 @@ record SubmitRules(
     boolean itself = request.command() == null && request.entries() == null;
     if (!itself || request.jar() != null || request.attached() != null) {
       throw ApiException.refused(
-          "'commands' has the whole command of each task",
-          "leave 'command', 'entries', 'jar' and 'attached' out");
+          "'commands' cannot be combined with 'command', 'entries', 'jar' or 'attached'",
+          "omit those fields: 'commands' gives the complete command of each task");
     }
     if (request.commands().stream().anyMatch(each -> each == null || each.isEmpty())) {
-      throw ApiException.refused("one of the 'commands' is empty", null);
+      throw ApiException.refused("'commands' contains an empty command", null);
     }
   }
 
@@ -294,8 +301,8 @@ record SubmitRules(
     String entry = new CommandTemplate(command).misread(entries);
     if (entry != null) {
       throw ApiException.refused(
-          "{} stands in the text of a program, and '" + entry + "' would be read as part of it",
-          "give {} as an argument behind the text, or let the program read $MOSEY_ENTRY");
+          "{} is inside inline code, where '" + entry + "' would be interpreted as code",
+          "pass {} as a separate argument after the code, or read $MOSEY_ENTRY in the program");
     }
   }
 
@@ -306,7 +313,8 @@ record SubmitRules(
   static void refuseZero(String name, String text) {
     if (text != null && text.indexOf('\0') >= 0) {
       throw ApiException.refused(
-          "'" + name + "' holds a zero character", "no program can be given one: take it out");
+          "'" + name + "' contains a NUL character",
+          "remove it: NUL cannot be passed to a program");
     }
   }
 
@@ -318,18 +326,19 @@ record SubmitRules(
           case "command" -> Kind.COMMAND;
           case "java" -> Kind.JAVA;
           default ->
-              throw ApiException.refused("'" + word + "' is not a kind", "use command or java");
+              throw ApiException.refused("unknown job kind '" + word + "'", "use command or java");
         };
     if (kind == Kind.JAVA
         && (request.jar() == null
             || request.className() == null
             || request.className().isBlank())) {
       throw ApiException.refused(
-          "a java program needs a jar and a class", "give --jar FILE --class NAME");
+          "a Java program needs a JAR file and a class name", "specify --jar FILE --class NAME");
     }
     if (kind == Kind.COMMAND && (request.jar() != null || request.className() != null)) {
       throw ApiException.refused(
-          "a jar or class was given with kind 'command'", "leave the kind out, or use java");
+          "a job of kind 'command' cannot have a JAR file or class name",
+          "omit 'kind', or set it to 'java'");
     }
     return kind;
   }
@@ -345,14 +354,15 @@ record SubmitRules(
       case "checkpoint" -> {
         if (java) {
           throw ApiException.refused(
-              "a java program moves live and needs no 'checkpoint'", "leave --move out");
+              "--move checkpoint does not apply to Java programs, which migrate live",
+              "omit --move");
         }
         yield MoveMode.CHECKPOINT;
       }
       case "live" -> MoveMode.LIVE;
       default ->
           throw ApiException.refused(
-              "'" + request.move() + "' is not a way to move",
+              "unknown migration mode '" + request.move() + "'",
               "use auto, never, restart, checkpoint or live");
     };
   }
@@ -363,7 +373,7 @@ record SubmitRules(
       case "fail" -> NodeLoss.FAIL;
       default ->
           throw ApiException.refused(
-              "'" + word + "' is not what can follow the loss of a node", "use restart or fail");
+              "unknown node loss policy '" + word + "'", "use restart or fail");
     };
   }
 
@@ -371,7 +381,10 @@ record SubmitRules(
     String name = request.name() == null ? "" : request.name();
     if (name.length() > NAME_MAX || name.chars().anyMatch(Character::isISOControl)) {
       throw ApiException.refused(
-          "a name has at most " + NAME_MAX + " characters, none of them a control character", null);
+          "invalid job name: expected at most "
+              + NAME_MAX
+              + " characters and no control characters",
+          null);
     }
     return name;
   }
@@ -382,11 +395,16 @@ record SubmitRules(
         (name, amount) -> {
           if (!Resources.isName(name)) {
             throw ApiException.refused(
-                "'" + name + "' is not the name of a resource", "use a-z, 0-9 and _, like gpu");
+                "invalid resource name '" + name + "'", "use only a-z, 0-9 and _, as in 'gpu'");
           }
           if (amount == null || !(amount >= 0 && amount <= 1e12)) {
             throw ApiException.refused(
-                "resource '" + name + "' needs an amount of 0 or more, was " + amount, null);
+                "invalid amount "
+                    + amount
+                    + " for resource '"
+                    + name
+                    + "': expected a number from 0 to 1e12",
+                null);
           }
         });
     Map<String, Double> amounts = new TreeMap<>(given);
@@ -394,7 +412,8 @@ record SubmitRules(
     for (String label : orEmpty(request.where())) {
       if (!Resources.isLabel(label)) {
         throw ApiException.refused(
-            "'" + label + "' is not a label", "use letters, digits, -, _ and ., like ssd");
+            "invalid label '" + label + "'",
+            "use only letters, digits, '-', '_' and '.', as in 'ssd'");
       }
     }
     return Resources.of(amounts).withLabels(orEmpty(request.where()), 1);
@@ -415,7 +434,7 @@ record SubmitRules(
     }
     if (value < min || value > max) {
       throw ApiException.refused(
-          name + " must be from " + min + " to " + max + ", was " + value, null);
+          "invalid " + name + " " + value + ": expected a number from " + min + " to " + max, null);
     }
     return value;
   }
@@ -428,7 +447,7 @@ record SubmitRules(
    */
   static ArraySpec array(String text, int lines) {
     if (lines == 0) {
-      throw ApiException.refused("the file of lines is empty: there is nothing to run", null);
+      throw ApiException.refused("nothing to run: the list of tasks is empty", null);
     }
     if (text == null) {
       return lines < 0 ? null : new ArraySpec(1, lines, 1, 0);
@@ -437,7 +456,12 @@ record SubmitRules(
       ArraySpec array = ArraySpec.parse(text);
       if (lines >= 0 && array.size() != lines) {
         throw ApiException.refused(
-            "the array has " + array.size() + " tasks, but there are " + lines + " lines", null);
+            "the array has "
+                + array.size()
+                + " tasks, but the list has "
+                + lines
+                + (lines == 1 ? " line" : " lines"),
+            null);
       }
       return array;
     } catch (IllegalArgumentException e) {
@@ -447,7 +471,8 @@ record SubmitRules(
 
   private static String absolute(String path, String name) {
     if (path != null && !path.startsWith("/")) {
-      throw ApiException.refused(name + " must be an absolute path, was '" + path + "'", null);
+      throw ApiException.refused(
+          "invalid " + name + " '" + path + "': expected an absolute path", null);
     }
     return path;
   }
@@ -458,13 +483,15 @@ record SubmitRules(
     }
     if (!(seconds >= min && seconds <= SECONDS_MAX)) {
       throw ApiException.refused(
-          name
-              + " must be "
+          "invalid "
+              + name
+              + " "
+              + seconds
+              + ": expected "
               + (long) min
               + " to "
               + (long) SECONDS_MAX
-              + " seconds, was "
-              + seconds,
+              + " seconds",
           null);
     }
     return Math.round(seconds * 1000);
@@ -474,7 +501,7 @@ record SubmitRules(
     try {
       return names == null ? List.of() : names.stream().map(NodeName::of).toList();
     } catch (IllegalArgumentException e) {
-      throw ApiException.refused(e.getMessage(), "mosctl status lists the nodes");
+      throw ApiException.refused(e.getMessage(), "run 'mosctl status' to list the nodes");
     }
   }
 
@@ -493,7 +520,8 @@ record SubmitRules(
         after.add(new After(kind, JobId.parse(id)));
       }
     } catch (IllegalArgumentException e) {
-      throw ApiException.refused(e.getMessage(), "a dependency is a whole job, like alpha.17");
+      throw ApiException.refused(
+          e.getMessage(), "specify a whole job as the dependency, such as alpha.17");
     }
   }
 
@@ -507,8 +535,8 @@ record SubmitRules(
           : Instant.parse(text).toEpochMilli();
     } catch (DateTimeParseException | NumberFormatException e) {
       throw ApiException.refused(
-          "'" + text + "' is not a time",
-          "use ISO-8601 in UTC, like 2030-01-31T08:00:00Z, or +SECONDS");
+          "invalid begin time '" + text + "'",
+          "use ISO 8601 in UTC, such as 2030-01-31T08:00:00Z, or +SECONDS");
     }
   }
 }

@@ -57,8 +57,8 @@ final class SumsApi {
     for (String key : keys) {
       if (!HistorySums.KEYS.contains(key)) {
         throw ApiException.badRequest(
-            "nothing can be summed by '" + key + "'",
-            "use " + String.join(", ", HistorySums.KEYS) + "; several by comma");
+            "cannot group the history by '" + key + "'",
+            "use " + String.join(", ", HistorySums.KEYS) + "; separate several keys with commas");
       }
     }
     return keys.stream().distinct().toList();
@@ -100,12 +100,13 @@ final class SumsApi {
         .thenApply(
             answer -> {
               if (answer.status() != 200) {
-                throw ApiException.away(home + " can't sum what has ended there", null);
+                throw ApiException.away("node " + home + " cannot summarize its job history", null);
               }
               try {
                 return Json.MAPPER.readValue(answer.body(), PAGE);
               } catch (IOException e) {
-                throw new IllegalStateException("another node sent sums that can't be read", e);
+                throw new IllegalStateException(
+                    "cannot parse the history summary from another node", e);
               }
             });
   }
@@ -142,8 +143,8 @@ final class SumsApi {
       super(
           422,
           "too_many",
-          "there are more than " + SUMS_MOST + " different sums",
-          "sum by less, or narrow it by since, until, user or state");
+          "the summary has more than " + SUMS_MOST + " groups",
+          "group by fewer keys, or filter by since, until, user or state");
     }
   }
 

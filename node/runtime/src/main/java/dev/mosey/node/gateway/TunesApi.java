@@ -42,7 +42,7 @@ final class TunesApi {
         .forEach(entry -> values.put(entry.getKey(), entry.getValue().asText()));
     if (values.isEmpty()) {
       throw ApiException.badRequest(
-          "no tune was named", "send an object, like {\"differential\":\"0.3\"}");
+          "no tuning parameter given", "send a JSON object such as {\"differential\":\"0.3\"}");
     }
     return asking
         .<LoadMonitor.Command, LoadMonitor.TunesAnswer>ask(
@@ -73,9 +73,9 @@ final class TunesApi {
       }
       String setting = name.startsWith("mosd.") ? name : "mosd." + name;
       if (SettingsLoader.isSetting(setting)) {
-        return setting + " is a setting of each node: it stands in its configuration";
+        return setting + " is a per-node setting; change it in the node's configuration file";
       }
     }
-    return "tune shows the name and range of each";
+    return "run 'tune' to list the tuning parameters and their ranges";
   }
 }

@@ -83,7 +83,8 @@ final class Uploads {
   }
 
   private static ApiException brokenOff(IOException why) {
-    return ApiException.badRequest("the upload broke off: " + why.getMessage(), "send it again");
+    return ApiException.badRequest(
+        "the upload was interrupted: " + why.getMessage(), "retry the request");
   }
 
   private CompletionStage<HttpResponse> get(Query query, String name) {
@@ -100,7 +101,7 @@ final class Uploads {
       return CompletableFuture.supplyAsync(() -> passOn(from, blob), blocking);
     } catch (IllegalArgumentException malformed) {
       throw ApiException.badRequest(
-          "that names no blob of a node", "it is like /blobs/SHA256?home=alpha&bytes=123");
+          "invalid blob reference", "use the form /blobs/SHA256?home=alpha&bytes=123");
     }
   }
 
@@ -119,7 +120,7 @@ final class Uploads {
   }
 
   private static ApiException gone(String name, String why) {
-    return ApiException.notFound("the content " + name + " is not kept any more", why);
+    return ApiException.notFound("blob " + name + " is no longer available", why);
   }
 
   private static HttpResponse bytes(Creator<InputStream> from) {
@@ -142,8 +143,8 @@ final class Uploads {
       throw new ApiException(
           507,
           "no_space",
-          "the upload could not be kept: " + full.getMessage(),
-          "mosctl status shows the space of each node");
+          "cannot store the upload: " + full.getMessage(),
+          "free disk space on the node, or raise mosd.store.blobs.bytes-max");
     }
   }
 }

@@ -103,7 +103,7 @@ public final class WebPage {
     Matcher name = NAME.matcher(path.equals("/") ? INDEX : path.substring(FOLDER.length()));
     Part part = name.matches() ? part(name.group(2)) : null;
     if (part == null) {
-      throw ApiException.notFound("there is no " + path, "the page is at /");
+      throw ApiException.notFound("no such file: " + path, "open / for the web page");
     }
     boolean lasts = name.group(1) != null && name.group(1).equals(version);
     HttpResponse answer =

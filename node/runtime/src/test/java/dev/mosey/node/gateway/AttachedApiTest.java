@@ -95,8 +95,8 @@ class AttachedApiTest {
   @ValueSource(strings = {"held", "waiting", "running", "done"})
   void whoeverJoinsAnOrdinaryJobIsToldAtOnceWhatFollowsIt(String state) {
     Problem problem = refusal(output(-1, Map.of("id", "alpha.1", "state", state)));
-    assertThat(problem.title()).isEqualTo("alpha.1 is not attached: its output is kept");
-    assertThat(problem.hint()).isEqualTo("mosq logs -f alpha.1 follows it");
+    assertThat(problem.title()).isEqualTo("cannot attach to alpha.1: it is a batch job");
+    assertThat(problem.hint()).isEqualTo("run 'mosq logs -f alpha.1' to follow its output");
   }
 
   @Test

@@ -102,106 +102,139 @@ final class BadHttpIT {
               "{\"jar\":{\"sha256\":\"x\",\"bytes\":1,\"size\":1}}",
               400,
               "'jar': not the name of a blob"),
-          bad("POST /jobs/alpha.1/priority", "{}", 400, "no priority was given"),
+          bad("POST /jobs/alpha.1/priority", "{}", 400, "missing field 'priority'"),
           bad("POST /jobs/alpha.1/priority", "{\"n\":1}", 400, "there is no field 'n'"),
-          bad("POST /jobs/alpha.1/signal", "{\"signal\":null}", 400, "no signal was given"),
+          bad("POST /jobs/alpha.1/signal", "{\"signal\":null}", 400, "missing field 'signal'"),
           bad("POST /jobs/alpha.1/retry", "{\"failed\":true}", 400, "there is no field 'failed'"),
           bad("POST /nodes/alpha/drain", "{\"deadline\":1}", 400, "there is no field 'deadline'"),
           bad("POST /nodes/alpha/drain", "{\"deadline_seconds\":-1}", 400, "deadline_seconds"),
-          bad("POST /processes/alpha.1/migrate", "{}", 400, "no target was given"),
-          bad("PATCH /tunes", "{}", 400, "no tune was named"),
-          bad("PATCH /tunes", "[\"differential\"]", 400, "no tune was named"),
+          bad("POST /processes/alpha.1/migrate", "{}", 400, "no migration target given"),
+          bad("PATCH /tunes", "{}", 400, "no tuning parameter given"),
+          bad("PATCH /tunes", "[\"differential\"]", 400, "no tuning parameter given"),
           // Understood, and refused.
-          bad("POST /jobs", "{\"command\":[],\"cwd\":\"/\"}", 422, "no command was given"),
+          bad("POST /jobs", "{\"command\":[],\"cwd\":\"/\"}", 422, "no command given"),
           bad("POST /jobs", "{\"command\":[\"a\"]}", 422, "working directory"),
           bad("POST /jobs", submit("\"array\":\"9-1\""), 422, "9-1"),
           bad("POST /jobs", submit("\"array\":\"1-20000000000\""), 422, "20000000000"),
           bad("POST /jobs", submit("\"array\":\"1-200000\""), 413, "200000"),
-          bad("POST /jobs", submit("\"priority\":-1"), 422, "priority must be"),
+          bad("POST /jobs", submit("\"priority\":-1"), 422, "invalid priority -1: expected"),
           bad("POST /jobs", submit("\"move\":\"teleport\""), 422, "'teleport'"),
           bad("POST /jobs", submit("\"after\":[\"seventeen\"]"), 422, "'seventeen'"),
-          bad("POST /jobs", submit("\"after\":[\"delta.1\"]"), 422, "there is no node delta"),
-          bad("POST /jobs", submit("\"on\":[\"a\"],\"not\":[\"a\"]"), 422, "no node is left"),
-          bad("POST /jobs", submit("\"begin\":\"soon\""), 422, "'soon' is not a time"),
+          bad("POST /jobs", submit("\"after\":[\"delta.1\"]"), 422, "no such node: delta"),
+          bad(
+              "POST /jobs",
+              submit("\"on\":[\"a\"],\"not\":[\"a\"]"),
+              422,
+              "--not excludes every node in --on"),
+          bad("POST /jobs", submit("\"begin\":\"soon\""), 422, "invalid begin time 'soon'"),
           bad("POST /jobs", submit("\"resources\":{\"cores\":-1}"), 422, "'cores'"),
-          bad("POST /jobs", submit("\"jar\":" + NO_BLOB + ",\"class_name\":\"A\""), 422, "not at"),
+          bad(
+              "POST /jobs",
+              submit("\"jar\":" + NO_BLOB + ",\"class_name\":\"A\""),
+              422,
+              "not been uploaded"),
           bad("POST /jobs/alpha.1/signal", "{\"signal\":999}", 400, "signal"),
           bad("POST /jobs/alpha.1/priority", "{\"priority\":-5}", 400, "priority"),
           bad("POST /processes/alpha.1/migrate", "{\"target\":\"nowhere\"}", 404, "nowhere"),
-          bad("POST /processes/alpha.1/migrate", "{\"target\":\"chkstop\"}", 422, "checkpointed"),
+          bad(
+              "POST /processes/alpha.1/migrate",
+              "{\"target\":\"chkstop\"}",
+              422,
+              "cannot checkpoint"),
           bad("POST /processes/alpha.1/migrate", "{\"target\":\"continue\"}", 409, "frozen"),
           bad("PATCH /tunes", "{\"differential\":\"-9\"}", 422, "differential"),
           bad("PATCH /tunes", "{\"diferential\":\"0.3\"}", 422, "diferential"),
           // Unknown places, verbs, methods.
-          bad("GET /nothing", null, 404, "there is no /mosey/v1/nothing"),
-          bad("GET //nothing", null, 404, "there is no /nothing"),
-          bad("GET //mosey/v2/jobs", null, 404, "there is no /mosey/v2/jobs"),
-          bad("POST /local/jobs", "{}", 404, "there is no /mosey/v1/local/jobs"),
-          bad("GET /local/events", null, 404, "there is no"),
-          bad("POST //mosey/v1//local/key", "{}", 404, "there is no /mosey/v1/local/key"),
-          bad("POST /loc%61l/key", "{}", 404, "there is no /mosey/v1/local/key"),
-          bad("POST /nodes/alpha/explode", null, 404, "'explode' is not a verb"),
-          bad("POST /jobs/alpha.1/explode", null, 404, "there is no"),
-          bad("GET /nodes/nowhere", null, 404, "there is no node nowhere"),
-          bad("GET /jobs/alpha.99999", null, 404, "there is no alpha.99999"),
-          bad("GET /jobs/omega.1", null, 404, "there is no node omega"),
+          bad("GET /nothing", null, 404, "no such route: /mosey/v1/nothing"),
+          bad("GET //nothing", null, 404, "no such route: /nothing"),
+          bad("GET //mosey/v2/jobs", null, 404, "no such route: /mosey/v2/jobs"),
+          bad("POST /local/jobs", "{}", 404, "no such route: /mosey/v1/local/jobs"),
+          bad("GET /local/events", null, 404, "no such route"),
+          bad("POST //mosey/v1//local/key", "{}", 404, "no such route: /mosey/v1/local/key"),
+          bad("POST /loc%61l/key", "{}", 404, "no such route: /mosey/v1/local/key"),
+          bad("POST /nodes/alpha/explode", null, 404, "unknown node action 'explode'"),
+          bad("POST /jobs/alpha.1/explode", null, 404, "no such route"),
+          bad("GET /nodes/nowhere", null, 404, "no such node: nowhere"),
+          bad("GET /jobs/alpha.99999", null, 404, "no such job: alpha.99999"),
+          bad("GET /jobs/omega.1", null, 404, "no such node: omega"),
           bad("DELETE /jobs/alpha.99999", null, 404, "alpha.99999"),
-          bad("POST /jobs/alpha.1.7/cancel", null, 404, "no element 7"),
-          bad("GET /jobs/alpha.1/why?node=nowhere", null, 404, "there is no node nowhere"),
-          bad("GET /why?node=nowhere", null, 404, "there is no node nowhere"),
-          bad("GET /processes?node=nowhere", null, 404, "there is no node nowhere"),
-          bad("POST /nodes/alpha/setspeed", "{\"speed\":0}", 400, "speed must be from 0.01 to 100"),
-          bad("POST /nodes/alpha/setspeed", "{}", 400, "speed must be from"),
+          bad("POST /jobs/alpha.1.7/cancel", null, 404, "no task 7"),
+          bad("GET /jobs/alpha.1/why?node=nowhere", null, 404, "no such node: nowhere"),
+          bad("GET /why?node=nowhere", null, 404, "no such node: nowhere"),
+          bad("GET /processes?node=nowhere", null, 404, "no such node: nowhere"),
+          bad(
+              "POST /nodes/alpha/setspeed",
+              "{\"speed\":0}",
+              400,
+              "invalid speed 0.0: expected a number from 0.01 to 100"),
+          bad("POST /nodes/alpha/setspeed", "{}", 400, "invalid speed"),
           bad(
               "POST /processes/alpha.1/migrate",
               "{\"target\":\"out\"}",
               422,
-              "alpha.1 was submitted to stay: elsewhere it would begin again: "),
+              "migration is off for alpha.1: on another node it would restart from the beginning,"
+                  + " losing "),
           bad("GET /jobs/alpha.1/output?attempt=7", null, 404, "alpha.1 has no attempt 7"),
-          bad("PUT /jobs", "{}", 405, "does not take PUT"),
-          bad("DELETE /nodes/alpha", null, 405, "does not take DELETE"),
-          bad("POST /events", null, 405, "does not take POST"),
-          bad("POST //metrics", null, 405, "does not take POST"),
-          bad("PUT //cluster/members/x", null, 405, "does not take PUT"),
-          bad("POST /blobs", "x", 405, "does not take POST"),
+          bad("PUT /jobs", "{}", 405, "PUT is not allowed"),
+          bad("DELETE /nodes/alpha", null, 405, "DELETE is not allowed"),
+          bad("POST /events", null, 405, "POST is not allowed"),
+          bad("POST //metrics", null, 405, "POST is not allowed"),
+          bad("PUT //cluster/members/x", null, 405, "PUT is not allowed"),
+          bad("POST /blobs", "x", 405, "POST is not allowed"),
           // Ids, numbers and words.
           bad("GET /jobs/seventeen", null, 400, "'seventeen'"),
           bad("GET /jobs/alpha.0", null, 400, "alpha.0"),
           bad("GET /jobs/alpha.99999999999999999999", null, 400, "is not an id"),
-          bad("GET /jobs/alpha.1.9-3", null, 400, "empty range"),
-          bad("GET /jobs?limit=many", null, 400, "'limit' must be a number"),
-          bad("GET /jobs?limit=0", null, 400, "'limit' must be a number from 1"),
+          bad("GET /jobs/alpha.1.9-3", null, 400, "the end is before the start"),
+          bad("GET /jobs?limit=many", null, 400, "'limit': expected a number"),
+          bad("GET /jobs?limit=0", null, 400, "'limit': expected a number from 1"),
           bad("GET /jobs?limit=99999999999999999999", null, 400, "'limit'"),
-          bad("GET /jobs?state=asleep", null, 400, "'asleep' is not a state"),
-          bad("GET /jobs?elements=perhaps", null, 400, "'elements' must be true or false"),
-          bad("GET /jobs?order=random", null, 400, "'random' is not what 'order' can be"),
-          bad("GET /jobs?scope=moon", null, 400, "'moon' is not what 'scope' can be"),
-          bad("GET /jobs?stat=waiting", null, 400, "'stat' is not a parameter"),
+          bad("GET /jobs?state=asleep", null, 400, "unknown job state 'asleep'"),
+          bad("GET /jobs?elements=perhaps", null, 400, "'elements': expected true or false"),
+          bad("GET /jobs?order=random", null, 400, "invalid value 'random' for 'order'"),
+          bad("GET /jobs?scope=moon", null, 400, "invalid value 'moon' for 'scope'"),
+          bad("GET /jobs?stat=waiting", null, 400, "unknown query parameter 'stat'"),
           bad("GET /jobs?after=!!", null, 400, "'after'"),
           bad("GET /jobs?scope=local&after=x_y", null, 400, "x_y"),
           bad("GET /jobs?ids=alpha.1,x", null, 400, "'x'"),
-          bad("GET /history?since=yesterday", null, 400, "'since' must be a time"),
-          bad("GET /history?sum=user,moon", null, 400, "summed by 'moon'"),
-          bad("GET /history?sum=user&scope=local&after=x", null, 400, "'x' is no place"),
-          bad("GET /jobs?sum=user", null, 400, "'sum' is not a parameter"),
-          bad("GET /jobs/alpha.1/wait?timeout=61", null, 400, "'timeout' must be a number"),
-          bad("GET /jobs/alpha.1/output?offset=-1", null, 400, "'offset' must be a number"),
-          bad("GET /jobs/alpha.1/output?stream=3", null, 400, "'3' is not a stream"),
-          bad("GET /nodes/best?cores=-1", null, 400, "'cores' must be a number"),
+          bad("GET /history?since=yesterday", null, 400, "invalid time 'yesterday' for 'since'"),
+          bad("GET /history?sum=user,moon", null, 400, "group the history by 'moon'"),
+          bad("GET /history?sum=user&scope=local&after=x", null, 400, "invalid history cursor 'x'"),
+          bad("GET /jobs?sum=user", null, 400, "unknown query parameter 'sum'"),
+          bad("GET /jobs/alpha.1/wait?timeout=61", null, 400, "'timeout': expected a number"),
+          bad("GET /jobs/alpha.1/output?offset=-1", null, 400, "'offset': expected a number"),
+          bad("GET /jobs/alpha.1/output?stream=3", null, 400, "unknown stream '3'"),
+          bad("GET /nodes/best?cores=-1", null, 400, "'cores': expected a number"),
           bad("GET /nodes/Al.pha", null, 400, "is not a node name"),
           bad("GET /moves?limit=0", null, 400, "'limit'"),
           bad("GET /moves?id=x", null, 400, "'x'"),
-          bad("GET /tunes?name=x", null, 400, "'name' is not a parameter"),
+          bad("GET /tunes?name=x", null, 400, "unknown query parameter 'name'"),
           // Who asks, and how.
-          bad("GET /jobs", null, "Authorization", "Bearer wrong", 401, "not the cluster's key"),
-          bad("GET /events", null, "Authorization", "Basic eDp5", 401, "not the cluster's key"),
-          bad("POST /jobs", "{}", "Authorization", "Bearer", 401, "not the cluster's key"),
-          bad("GET /jobs", null, "Origin", "https://elsewhere.example", 403, "another site"),
-          bad("POST /jobs", "a=b", "Content-Type", "text/plain", 415, "text/plain, not JSON"),
+          bad(
+              "GET /jobs",
+              null,
+              "Authorization",
+              "Bearer wrong",
+              401,
+              "wrong cluster key or token"),
+          bad(
+              "GET /events",
+              null,
+              "Authorization",
+              "Basic eDp5",
+              401,
+              "wrong cluster key or token"),
+          bad("POST /jobs", "{}", "Authorization", "Bearer", 401, "wrong cluster key or token"),
+          bad("GET /jobs", null, "Origin", "https://elsewhere.example", 403, "cross-origin"),
+          bad("POST /jobs", "a=b", "Content-Type", "text/plain", 415, "text/plain: expected JSON"),
           bad("POST /jobs", "<a/>", "Content-Type", "application/xml", 415, "application/xml"),
           bad("POST /jobs", submit(null), "Mosey-User", "x".repeat(300), 400, "Mosey-User"),
           bad("POST /jobs", submit(null), "Idempotency-Key", "k".repeat(300), 400, "Idempotency"),
-          bad("POST /jobs", submit("\"name\":\"" + "n".repeat(BODY_MAX) + "\""), 413, "larger"));
+          bad(
+              "POST /jobs",
+              submit("\"name\":\"" + "n".repeat(BODY_MAX) + "\""),
+              413,
+              "exceeds the limit"));
 
   private static String submit(String more) {
     return "{\"command\":[\"true\"],\"cwd\":\"/tmp\"" + (more == null ? "" : "," + more) + "}";
@@ -300,9 +333,12 @@ final class BadHttpIT {
             + "\r\nContent-Type: application/json\r\n";
     String much = "x".repeat(16 << 20);
     isAProblem(
-        413, "larger", raw(head + "Content-Length: " + much.length() + "\r\n\r\n" + much, 413));
+        413,
+        "exceeds the limit",
+        raw(head + "Content-Length: " + much.length() + "\r\n\r\n" + much, 413));
     String chunks = ("10000\r\n" + "x".repeat(0x10000) + "\r\n").repeat(256) + "0\r\n\r\n";
-    isAProblem(413, "larger", raw(head + "Transfer-Encoding: chunked\r\n\r\n" + chunks, 413));
+    isAProblem(
+        413, "exceeds the limit", raw(head + "Transfer-Encoding: chunked\r\n\r\n" + chunks, 413));
   }
 
   @Test
@@ -334,7 +370,7 @@ final class BadHttpIT {
   void theSpeedOfANodeIsSet() {
     assertThat(
             http().post("/nodes/alpha/setspeed", "{\"speed\":1.5}").json().get("message").asText())
-        .isEqualTo("alpha has speed 1.5");
+        .isEqualTo("alpha now has speed 1.5");
     assertThat(http().get("/nodes/alpha").json().get("speed").asDouble()).isEqualTo(1.5);
   }
 
@@ -354,10 +390,12 @@ final class BadHttpIT {
     Answer much = http().post("/jobs", submit("\"resources\":{\"memory_mb\":1e9},\"hold\":true"));
     assertThat(much.status()).isEqualTo(201);
     assertThat(much.json().path("note").asText())
-        .matches("no node can run this now: needs 1000000000 MiB of memory; the node has \\d+ MiB");
+        .matches(
+            "no node can currently run this job: needs 1000000000 MiB of memory; the node has \\d+"
+                + " MiB");
     Answer away = http().post("/jobs", submit("\"on\":[\"delta\"]"));
     assertThat(away.json().path("note").asText())
-        .isEqualTo("no node can run this now: the job runs only on delta");
+        .isEqualTo("no node can currently run this job: the job runs only on delta");
     String why = "/jobs/" + away.json().path("id").asText() + "/why";
     assertThat(http().get(why).json().path("nodes").findValuesAsText("why"))
         .containsExactly("the job runs only on delta");
@@ -395,8 +433,8 @@ final class BadHttpIT {
       isAProblem(request.getValue(), "malformed", raw(request.getKey(), request.getValue()));
     }
     JsonNode rebound = raw("GET /ready HTTP/1.1\r\nHost: evil.example\r\n\r\n", 403);
-    isAProblem(403, "this node is not called 'evil.example'", rebound);
+    isAProblem(403, "this node does not accept requests for host name 'evil.example'", rebound);
     JsonNode nobody = raw("GET /mosey/v1/jobs HTTP/1.1\r\nHost: localhost\r\n\r\n", 401);
-    isAProblem(401, "this needs the cluster's key", nobody);
+    isAProblem(401, "authentication required: no token was sent", nobody);
   }
 }

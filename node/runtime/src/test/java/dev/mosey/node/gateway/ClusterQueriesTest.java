@@ -143,13 +143,13 @@ class ClusterQueriesTest {
     Page<JobView> silent = asks("ann", "/jobs?ids=alpha.1,beta.1,beta.2");
     assertThat(silent.items()).extracting(JobView::id).containsExactly("alpha.1");
     assertThat(silent.incomplete()).containsExactly("beta");
-    assertThat(silent.notes()).containsExactly("beta does not answer");
+    assertThat(silent.notes()).containsExactly("node beta is not responding");
 
     betaReachable = false;
     Page<JobView> away = asks("ann", "/jobs?ids=alpha.1,beta.2");
     assertThat(away.items()).extracting(JobView::id).containsExactly("alpha.1");
     assertThat(away.incomplete()).containsExactly("beta");
-    assertThat(away.notes()).containsExactly("beta is away");
+    assertThat(away.notes()).containsExactly("node beta is unreachable");
   }
 
   @Test
@@ -157,8 +157,10 @@ class ClusterQueriesTest {
     betaReachable = false;
     awaySince.put(GAMMA, 0L);
     assertThat(asks("ann", "/jobs").notes())
-        .containsExactly("beta is away: 476 wait there", "gamma is away");
-    assertThat(asks("ann", "/history").notes()).containsExactly("beta is away", "gamma is away");
+        .containsExactly(
+            "node beta is unreachable; it has 476 pending tasks", "node gamma is unreachable");
+    assertThat(asks("ann", "/history").notes())
+        .containsExactly("node beta is unreachable", "node gamma is unreachable");
   }
 
   @Test
@@ -168,7 +170,7 @@ class ClusterQueriesTest {
     awaySince.put(GAMMA, SUBMITTED.minusSeconds(1).toEpochMilli());
     assertThat(last()).as("gamma was away by then").contains("\"id\":\"beta.2\"");
     awaySince.put(GAMMA, SUBMITTED.plusSeconds(1).toEpochMilli());
-    assertThat(last()).contains("gamma is away since", "may have what was submitted last");
+    assertThat(last()).contains("node gamma is unreachable (since", "may have the most recent job");
     awaySince.clear();
     betaAnswers = false;
     assertThat(last()).doesNotContain("\"id\"");
@@ -193,7 +195,7 @@ class ClusterQueriesTest {
     assertThat(page.items()).extracting(JobView::id).containsExactly("beta.1");
     assertThat(page.incomplete()).isNull();
     assertThat(page.notes())
-        .containsExactly("there is no alpha.9", "there is no beta.9", "there is no delta.1");
+        .containsExactly("no such job: alpha.9", "no such job: beta.9", "no such job: delta.1");
   }
 
   /** From alpha to beta and back, unless beta is silent. */

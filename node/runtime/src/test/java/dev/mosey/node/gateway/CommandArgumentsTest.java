@@ -36,7 +36,7 @@ final class CommandArgumentsTest {
     assertThatCode(() -> CommandArguments.check(request("true", "y".repeat(LINUX_TAKES))))
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> CommandArguments.check(request("true", "y".repeat(LINUX_TAKES + 1))))
-        .hasMessageContaining("argument 1 is 131072 bytes")
+        .hasMessageContaining("argument 1 is too long: 131072 bytes")
         .hasMessageContaining("131071");
     assertThatThrownBy(
             () -> CommandArguments.check(request("true", "ü".repeat(LINUX_TAKES / 2 + 1))))
@@ -50,12 +50,12 @@ final class CommandArgumentsTest {
         .doesNotThrowAnyException();
     assertThatThrownBy(
             () -> CommandArguments.check(request(List.of("true", "{}{}"), lines, Map.of())))
-        .hasMessageContaining("argument 1 is 140000 bytes");
+        .hasMessageContaining("argument 1 is too long: 140000 bytes");
     assertThatThrownBy(
             () ->
                 CommandArguments.check(
                     request(List.of("true"), List.of("a", "y".repeat(LINUX_TAKES)), Map.of())))
-        .hasMessageContaining("line 2 of the list is 131071 bytes");
+        .hasMessageContaining("line 2 of the list is too long: 131071 bytes");
   }
 
   @Test
@@ -66,7 +66,7 @@ final class CommandArgumentsTest {
     assertThatThrownBy(
             () ->
                 CommandArguments.check(request(many, List.of(), Map.of("A", "y".repeat(100_000)))))
-        .hasMessageContaining("together");
+        .hasMessageContaining("in total");
   }
 
   @Test

@@ -110,7 +110,7 @@ class EventStreamTest {
     for (int number = 2; number <= 100; number++) {
       assertThat(text).containsOnlyOnce("id: alpha-7-" + number + "\n");
     }
-    assertThat(text).doesNotContain("more events");
+    assertThat(text).doesNotContain("overflowed");
     client.cancel();
   }
 
@@ -142,7 +142,8 @@ class EventStreamTest {
     add(1, "read");
     client.next("\"read\"");
     add(100_000, "not read");
-    assertThat(client.next("more events came than are kept")).contains("event: reread\n");
+    assertThat(client.next("the event buffer overflowed and older events were dropped"))
+        .contains("event: reread\n");
     assertThat(client.pull()).isEmpty();
     assertThat(log.after("alpha-7-99901", 1000, Duration.ZERO).join().items()).hasSize(100);
     Await.until(PATIENCE, "it is gone", () -> events.metrics().get("mosey_event_watchers") == 0);

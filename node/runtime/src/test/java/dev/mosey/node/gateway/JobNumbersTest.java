@@ -50,7 +50,8 @@ class JobNumbersTest {
   @Test
   void whatNobodyCanHaveIsSaidToBeMissing() {
     homes = List.of();
-    assertThatThrownBy(() -> named("/jobs/" + NUMBER)).hasMessageContaining("no job " + NUMBER);
+    assertThatThrownBy(() -> named("/jobs/" + NUMBER))
+        .hasMessageContaining("no such job: " + NUMBER);
     assertThat(named("/jobs?ids=" + NUMBER)).isEqualTo("/jobs?ids=alpha." + NUMBER);
   }
 
@@ -85,6 +86,6 @@ class JobNumbersTest {
     assertThat(named(path)).isEqualTo("/jobs/" + task);
     there.add(job);
     assertThatThrownBy(() -> named(path))
-        .hasMessageContaining(job + " and " + task + " have the same number");
+        .hasMessageContaining("is ambiguous: it matches " + job + " and " + task);
   }
 }

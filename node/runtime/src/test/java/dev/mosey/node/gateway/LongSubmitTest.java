@@ -69,7 +69,7 @@ class LongSubmitTest {
         Json.parse(take(with(lines, ",\"array\":\"0-198:2%5\"")).body(), JsonNode.class);
     assertThat(body.path("array").asText()).isEqualTo("0-198:2%5");
     assertThatThrownBy(() -> take(with(lines, ",\"array\":\"1-99\"")))
-        .hasMessage("the array has 99 tasks, but there are 100 lines");
+        .hasMessage("the array has 99 tasks, but the list has 100 lines");
   }
 
   @Test
@@ -104,25 +104,26 @@ class LongSubmitTest {
     assertThat(Json.parse(taken.body(), JsonNode.class).path("array").asText()).isEqualTo("1-2");
     for (String wrong : List.of("7", "[]", "[7]", "\"x\"")) {
       assertThatThrownBy(() -> take("{\"commands\":[" + each + "," + wrong + "]}"))
-          .hasMessage("'commands[1]' must be a list of texts");
+          .hasMessage("'commands[1]' must be a non-empty array of strings");
     }
   }
 
   @Test
   void aLineThatIsNoneIsNamed() {
     assertThatThrownBy(() -> take(with("\"entries\":[\"" + "a".repeat(300) + "\",7]")))
-        .hasMessage("'entries[1]' must be a text");
+        .hasMessage("'entries[1]' must be a string");
     assertThatThrownBy(() -> take(with("\"entries\":[\"" + "a".repeat(300) + "\\u0000\"]")))
-        .hasMessageContaining("zero character");
+        .hasMessageContaining("NUL character");
     String twice = "\"entries\":" + lines(100);
-    assertThatThrownBy(() -> take(with(twice, "," + twice))).hasMessageContaining("there twice");
+    assertThatThrownBy(() -> take(with(twice, "," + twice)))
+        .hasMessageContaining("only one 'entries'");
   }
 
   @Test
   void aLineIsNoCommandHoweverManyThereAre() {
     String lines = "\"entries\":[\"" + "a".repeat(300) + "\",\"x; rm y\"]";
     assertThatThrownBy(() -> take("{\"command\":[\"python3\",\"-c\",\"print({})\"]," + lines + "}"))
-        .hasMessageContaining("'x; rm y' would be read as part of it");
+        .hasMessageContaining("'x; rm y' would be interpreted as code");
   }
 
   /** Who sends slowly is given up by the connection, which knows whether anything moves. */

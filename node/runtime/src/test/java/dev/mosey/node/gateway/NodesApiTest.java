@@ -21,8 +21,8 @@ class NodesApiTest {
   @Test
   void whatCantMoveIsToldFromWhatHadNowhereToGo() {
     assertThat(left()).isEmpty();
-    assertThat(left(StayReason.CANNOT_MOVE)).isEqualTo(": 1 can't move");
+    assertThat(left(StayReason.CANNOT_MOVE)).isEqualTo("; 1 cannot migrate");
     assertThat(left(StayReason.CANNOT_MOVE, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER))
-        .isEqualTo(": 1 can't move, 2 had nowhere to go");
+        .isEqualTo("; 1 cannot migrate, 2 found no available node");
   }
 }

@@ -90,7 +90,7 @@ class SubmitApiTest {
   void whereNoHomeCanBeReachedTheJobIsRefusedInOneLine() {
     alphaReachable = false;
     assertThat(Json.parse(submit("/jobs").body(), Problem.class).title())
-        .isEqualTo("beta keeps no jobs, and no node that does can be reached");
+        .isEqualTo("node beta does not store jobs, and no node that does is reachable");
   }
 
   /** Whoever is sent a job takes it. */

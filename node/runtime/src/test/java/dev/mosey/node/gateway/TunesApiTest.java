@@ -10,11 +10,11 @@ class TunesApiTest {
   @ParameterizedTest
   @CsvSource({
     "lease-never, did you mean lease.never?",
-    "slots, mosd.slots is a setting of each node: it stands in its configuration",
-    "mosd.cluster.stable-after,"
-        + " mosd.cluster.stable-after is a setting of each node: it stands in its configuration",
-    "round, tune shows the name and range of each",
-    "colour, tune shows the name and range of each"
+    "slots, mosd.slots is a per-node setting; change it in the node's configuration file",
+    "mosd.cluster.stable-after, mosd.cluster.stable-after is a per-node setting; change it in the"
+        + " node's configuration file",
+    "round, run 'tune' to list the tuning parameters and their ranges",
+    "colour, run 'tune' to list the tuning parameters and their ranges"
   })
   void whatIsNoTuneIsAnsweredWithWhatMayBeMeant(String name, String hint) {
     assertThat(TunesApi.hint(Set.of(name))).isEqualTo(hint);

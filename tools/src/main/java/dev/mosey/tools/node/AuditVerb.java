@@ -14,17 +14,17 @@ import java.util.List;
 /** {@code mosctl audit}: who has done what in a cluster that several people share. */
 final class AuditVerb {
   private static final Option LIMIT =
-      Option.value("-n, --limit", "N", "So many lines, the newest; 1 to 1000, 100.");
+      Option.value("-n, --limit", "N", "Show the newest N entries, 1 to 1000 (default: 100).");
   private static final int LIMIT_MOST = 1_000;
 
   private AuditVerb() {}
 
   static Command<Run> command() {
-    return Run.command("audit", "Who has changed what, and who was refused; for administrators")
+    return Run.command("audit", "Show the audit log (administrators only)")
         .details(
-            "Of a cluster that several people share. What a person reads of another's job is there"
-                + " as well. Each node keeps its own lines; they are shown together, the newest"
-                + " first.")
+            "On a multi-user cluster, the audit log records who changed what, which requests were"
+                + " refused, and who read another user's job. Each node keeps its own log; this"
+                + " command merges them, newest first.")
         .options(LIMIT)
         .examples("mosctl audit", "mosctl audit -n 1000 -o json")
         .does(AuditVerb::run);
@@ -35,7 +35,7 @@ final class AuditVerb {
     if (typed != null
         && (!typed.matches("[1-9]\\d{0,3}") || Integer.parseInt(typed) > LIMIT_MOST)) {
       throw Failure.usage(
-          "--limit must be from 1 to " + LIMIT_MOST + ", was '" + typed + "'", null);
+          "invalid value '" + typed + "' for --limit: expected 1 to " + LIMIT_MOST, null);
     }
     JsonValue page =
         run.client().ask(Request.get("/audit" + (typed == null ? "" : "?limit=" + typed))).json();

@@ -13,29 +13,34 @@ import java.util.List;
 /** {@code bestnode}: where a new process would go. */
 public final class Bestnode {
   private static final Option MEMORY =
-      Option.value("-m", "MB", "Memory that it needs; also like 2G.");
-  private static final Option CORES = Option.value("-c, --cores", "N", "Cores that it needs; 1.");
-  private static final Option WAIT = Option.flag("-w", "Waits until there is one.");
-  private static final Option WHY = Option.flag("-v", "Says why, with the load after it came.");
+      Option.value("-m", "MB", "Require this much memory per process, e.g. 500 or 2G.");
+  private static final Option CORES =
+      Option.value("-c, --cores", "N", "Require N cores per process (default: 1).");
+  private static final Option WAIT = Option.flag("-w", "Wait until a suitable node is available.");
+  private static final Option WHY =
+      Option.flag("-v", "Show why each node was chosen, and its load after the placement.");
   private static final Option COUNT =
-      Option.value("-p", "N", "For N processes, each counted as placed before the next.");
+      Option.value(
+          "-p",
+          "N",
+          "Choose a node for each of N processes, allowing for the load of the earlier ones.");
   private static final Option GRID =
-      Option.flag("-G", "No meaning: setcl says to which clusters jobs may go.");
+      Option.flag("-G", "Ignored: use setcl to choose the clusters where jobs may run.");
   private static final Option AS_NUMBER =
-      Option.flag("-n, -u", "No meaning: a node is always called by its name.");
+      Option.flag("-n, -u", "Ignored: nodes are always shown by name.");
   private static final long ASK_AGAIN_MILLIS = 1_000;
 
   private Bestnode() {}
 
   public static Command<Run> command() {
-    return Run.command("bestnode", "Where a new process would go, and why")
+    return Run.command("bestnode", "Print the best node for a new process")
         .alias("mosbestnode")
         .options(MEMORY, CORES, WAIT, WHY, COUNT, GRID, AS_NUMBER)
         .exits(
-            "0:a node is named",
-            "1:none could take it",
-            "2:wrong usage",
-            "3:no node could be reached")
+            "0:success",
+            "1:no node can accept the process",
+            "2:usage error",
+            "3:no node is reachable")
         .examples("bestnode", "bestnode -v -m 2G", "bestnode -p 4", "ssh $(bestnode) uptime")
         .does(Bestnode::run);
   }
@@ -56,7 +61,10 @@ public final class Bestnode {
     List<JsonValue> nodes = answer.get("nodes").items();
     if (nodes.isEmpty()) {
       throw new Failure(
-          Failure.REFUSED, "none", "no node could take it now", "bestnode -w waits for one");
+          Failure.REFUSED,
+          "none",
+          "no node can accept the process right now",
+          "add -w to wait until a node is available");
     }
     switch (run.mode()) {
       case JSON -> run.json(answer);

@@ -16,22 +16,26 @@ import java.util.Map;
 /** {@code features}: what each node can do, and what the whole cluster can. */
 public final class Features {
   private static final Operand NODE =
-      Operand.any("NODE", Values.NODE, "Only these, with all that they tell.");
+      Operand.any(
+          "NODE", Values.NODE, "Nodes to show in full detail (default: a summary of all nodes).");
 
   private Features() {}
 
   public static Command<Run> command() {
-    return Run.command("features", "What each node can do, and what the whole cluster can")
+    return Run.command("features", "Show the capabilities of each node")
         .details(
-            "Kinds of programs, how they are supervised, whose limits the node obeys, the store"
-                + " of its home, what jobs can ask for (mosq submit --need and --where), programs"
-                + " that jobs often need (mosd.gateway.engines), and bounds.",
-            "The last line has what every node can that lets processes in: who asks for no more"
-                + " can run anywhere.",
-            "Supervision weak: no C compiler was there to build the supervisor of programs, and"
-                + " what detaches itself may outlive its daemon.",
-            "Memory kernel: a command gets no more than it asked for. Memory watched: it is ended"
-                + " within seconds when it uses more.")
+            "For each node, shows its roles, the kinds of programs it can run (KINDS), how it"
+                + " supervises them and enforces memory limits, its cgroup version, its job store,"
+                + " the resources and labels that jobs can request with 'mosq submit --need' and"
+                + " '--where' (HAS), and which of the programs listed in mosd.gateway.engines are"
+                + " installed (ENGINES). Name a node to see its limits as well.",
+            "The last line lists the capabilities common to all nodes that run jobs. A job that"
+                + " needs nothing else can run on any of them.",
+            "SUPERVISION is weak if no C compiler was available to build the process supervisor."
+                + " Processes that detach themselves may then outlive the node's daemon.",
+            "MEMORY is kernel if the kernel prevents a command from using more memory than it"
+                + " requested. It is watched if the daemon polls instead, and kills such a command"
+                + " within seconds.")
         .operands(NODE)
         .examples("features", "features beta", "features -o json")
         .does(Features::run);
@@ -67,11 +71,15 @@ public final class Features {
     }
     for (JsonValue away : all.get("incomplete").items()) {
       if (name.equals(away.asText())) {
-        throw new Failure(Failure.REFUSED, "away", name + " does not answer", "mosctl status");
+        throw new Failure(
+            Failure.REFUSED,
+            "away",
+            "node " + name + " is unreachable",
+            "run 'mosctl status' to see which nodes are up");
       }
     }
     throw new Failure(
-        Failure.REFUSED, "not_found", "there is no node " + name, "mosctl status lists the nodes");
+        Failure.REFUSED, "not_found", "no such node: " + name, "run 'mosctl status' to list nodes");
   }
 
   private static void table(Run run, JsonValue all) {
@@ -103,7 +111,7 @@ public final class Features {
     JsonValue common = all.get("cluster");
     run.out()
         .println(
-            "all hosts: "
+            "available on all hosts: kinds "
                 + words(common.get("kinds"))
                 + "; engines "
                 + words(common.get("engines")));

@@ -68,10 +68,10 @@ final class HomeVerbs {
         .put(
             "message",
             message
-                + (message.equals(node) ? " has " : "; has ")
+                + (message.equals(node) ? ": " : "; ")
+                + "brought back "
                 + back
-                + (back == 1 ? " process" : " processes")
-                + " of its own back")
+                + " of its own processes")
         .put("left", before.texts("left"))
         .put("away", stillAway);
   }
@@ -92,10 +92,10 @@ final class HomeVerbs {
           left.add(id);
         }
       }
-      String message = node + " is drained, and waits for what is left; its daemon runs on";
+      String message = node + " is drained but has unfinished jobs, so it was not shut down";
       if (left.isEmpty()) {
         run.client().ask(Request.send("POST", "/nodes/" + node + "/shutdown", body)).json();
-        message = node + " has nothing left and shuts down; mosctl forget " + node + " when gone";
+        message = node + " is shutting down; once it has stopped, run 'mosctl forget " + node + "'";
       }
       results.add(
           new JsonValue.Members().put("node", node).put("message", message).put("left", left));
@@ -164,7 +164,11 @@ final class HomeVerbs {
       }
     }
     if (said == 0) {
-      throw Failure.refused("there is no other cluster of that name", "setcl lists them");
+      throw Failure.refused(
+          asked.isEmpty()
+              ? "no partner clusters are configured"
+              : "no such partner cluster: " + String.join(", ", asked),
+          "run 'setcl' to list clusters");
     }
     Setcl.print(run, now);
     return 0;
@@ -177,7 +181,9 @@ final class HomeVerbs {
     try {
       priority = Integer.parseInt(typed.getLast());
     } catch (NumberFormatException notOne) {
-      throw Failure.usage("'" + typed.getLast() + "' is no priority", "mosctl cngpri bio 45");
+      throw Failure.usage(
+          "invalid priority '" + typed.getLast() + "': expected a number",
+          "give the cluster, then the priority, e.g. 'mosctl cngpri bio 45'");
     }
     JsonValue wish = new JsonValue.Members().put("priority", priority);
     String path = "/partners/" + Setcl.name(typed.getFirst());

@@ -24,8 +24,11 @@ import java.util.Locale;
  */
 final class MeasureVerbs {
   private static final Option FROM =
-      Option.value("--from", "NODE", "From this node, not the one that is asked.").of(Values.NODE);
-  private static final Operand TO = Operand.any("NODE", Values.NODE, "Where to; all by default.");
+      Option.value(
+              "--from", "NODE", "Measure from this node (default: the node you are connected to).")
+          .of(Values.NODE);
+  private static final Operand TO =
+      Operand.any("NODE", Values.NODE, "Target nodes (default: all).");
 
   /** One way, on a slow network. */
   private static final Duration ONE_WAY = Duration.ofSeconds(60);
@@ -38,16 +41,16 @@ final class MeasureVerbs {
   /** The verbs of {@code tune}. */
   static List<Command<Run>> verbs() {
     return List.of(
-        Run.command("measure", "Measures what a move costs from a node to others")
+        Run.command("measure", "Measure the cost of migrating to other nodes")
             .details(
-                "A made-up image of 8 MiB is kept, carried, checked and read, and a program"
-                    + " started. Nodes do that by themselves once a day; the balancer uses the"
-                    + " figures until moves have shown better ones.")
+                "Writes, transfers, verifies and reads a test image of 8 MiB, and starts a program."
+                    + " Nodes also do this automatically once a day. The load balancer uses the"
+                    + " results until real migrations provide better figures.")
             .operands(TO)
             .options(FROM)
             .examples("tune measure", "tune measure beta", "tune measure --from beta gamma")
             .does(run -> show(run, measure(run, run.in().text(FROM), run.in().operands()))),
-        Run.command("costs", "Shows what is known of it")
+        Run.command("costs", "Show the known migration costs between nodes")
             .examples("tune costs", "tune costs --json")
             .does(
                 run -> {
@@ -58,11 +61,11 @@ final class MeasureVerbs {
 
   /** {@code prep_tune}. */
   static Command<Run> prepare() {
-    return Run.command("prep_tune", "Says whether nodes can be measured: nothing else is needed")
+    return Run.command("prep_tune", "Check that nodes are ready for 'tune measure'")
         .details(
-            "MOSIX wanted one node of a pair to be prepared. Here both ends are ready as they are;"
-                + " this asks each node whether it answers and how busy it is: what is measured"
-                + " beside other work is slower than it could be.")
+            "MOSIX required one node of each pair to be prepared for a measurement. Mosey needs no"
+                + " preparation, so this command only reports whether each node is up, and its"
+                + " load. A busy node gives slower results than an idle one.")
         .operands(TO)
         .examples("prep_tune", "prep_tune beta")
         .does(MeasureVerbs::ready);
@@ -70,8 +73,8 @@ final class MeasureVerbs {
 
   /** {@code tune_mosix}. */
   static Command<Run> all() {
-    return Run.command("tune_mosix", "Measures what a move costs between all pairs of nodes")
-        .details("Like tune measure from each node, one after the other.")
+    return Run.command("tune_mosix", "Measure migration costs between all nodes")
+        .details("Runs 'tune measure' from each node in turn.")
         .examples("tune_mosix")
         .does(MeasureVerbs::measureAll);
   }
@@ -119,8 +122,8 @@ final class MeasureVerbs {
         throw new Failure(
             Failure.REFUSED,
             "not_found",
-            "there is no node " + name,
-            "mosctl status lists the nodes");
+            "no such node: " + name,
+            "run 'mosctl status' to list nodes");
       }
     }
     nodes.removeIf(node -> !wanted.isEmpty() && !wanted.contains(node.text("name")));
@@ -150,8 +153,8 @@ final class MeasureVerbs {
   private static String readiness(JsonValue node) {
     return node.text("name")
         + (node.isTrue("ready")
-            ? " can be measured; its load is " + Units.hundredths(node.number("load"))
-            : " is " + node.text("state"));
+            ? " is ready to be measured; its load is " + Units.hundredths(node.number("load"))
+            : " cannot be measured: its state is " + node.text("state"));
   }
 
   private static int show(Run run, JsonValue page) {

@@ -20,7 +20,7 @@ import java.util.Locale;
 /** {@code migrate}: moves a process by hand. */
 public final class Migrate {
   private static final Option NO_WAIT =
-      Option.flag("--no-wait", "Does not wait for what comes of it.");
+      Option.flag("--no-wait", "Return at once, without waiting for the result.");
   private static final List<String> WORDS =
       List.of("home", "out", "freeze", "continue", "checkpoint", "chkstop", "chkexit");
   private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -28,33 +28,38 @@ public final class Migrate {
   private Migrate() {}
 
   public static Command<Run> command() {
-    return Run.command("migrate", "Move, freeze or checkpoint a running process by hand")
+    return Run.command("migrate", "Migrate, freeze or checkpoint a running process")
         .alias("mosmigrate")
         .details(
-            "Waits, and says what came of it and how long the process stood still. What was"
-                + " submitted with --move restart begins again there: it says how much work that"
-                + " costs.",
-            "home brings it to its home, out sends it to the best other node.",
-            "freeze packs it and lets it leave its host: it takes no slot and no memory until"
-                + " continue, and then goes on from where it was, wherever there is room. What"
-                + " can't be packed (--move never or restart) stands still where it is instead and"
-                + " keeps both; its --time-limit goes on.",
-            "checkpoint keeps what it has done at its home and lets it run on. chkstop and chkexit"
-                + " are freeze for what can be checkpointed, and refuse all else: nothing of it"
-                + " runs any more, and its checkpoint waits at its home for continue.",
-            "With -j it is all that runs of a job, by its id or its name: migrate -j nightly out.")
+            "Waits for the result, and reports it along with how long the process was paused. A job"
+                + " submitted with --move restart starts from the beginning on the new node; the"
+                + " result shows how much work was lost.",
+            "The target 'home' migrates the process to its home node (the node where it was"
+                + " submitted); 'out' migrates it to the best other node.",
+            "'freeze' checkpoints the process and removes it from its host, which frees its slot"
+                + " and memory. 'continue' resumes it on any node with free capacity. A process"
+                + " that cannot be checkpointed (--move never or restart) is suspended in place"
+                + " instead and keeps its slot and memory. Time spent frozen counts towards"
+                + " --time-limit.",
+            "'checkpoint' saves a checkpoint on the home node and leaves the process running."
+                + " 'chkstop' and 'chkexit' work like 'freeze', but refuse a process that cannot be"
+                + " checkpointed. The process exits, and its checkpoint stays on the home node"
+                + " until 'continue'.",
+            "With -j, ID is a job ID or name, and the command applies to all running tasks of that"
+                + " job, e.g. 'migrate -j nightly out'.")
         .operands(
-            Operand.one("ID", Values.ID, "Which process."),
+            Operand.one("ID", Values.ID, "Process ID, as shown by mosps."),
             Operand.one(
                 "TARGET",
                 Values.nodeOr(WORDS),
-                "A node, home, out, freeze, continue, checkpoint, chkstop or chkexit."))
+                "A node name, or one of home, out, freeze, continue, checkpoint, chkstop and"
+                    + " chkexit."))
         .options(Ids.BY_NAME, NO_WAIT)
         .exits(
-            "0:it did (with --no-wait: it was asked to)",
-            "1:it did not, or was refused",
-            "2:wrong usage",
-            "3:no node could be reached")
+            "0:success (with --no-wait: the request was accepted)",
+            "1:request failed or was refused",
+            "2:usage error",
+            "3:no node is reachable")
         .examples(
             "migrate alpha.17 beta",
             "migrate alpha.18.3 home",
@@ -75,7 +80,7 @@ public final class Migrate {
       String near = Nearest.to(typed.toLowerCase(Locale.ROOT), WORDS);
       throw near == null
           ? malformed
-          : Failure.usage(malformed.getMessage(), "did you mean " + near + "?");
+          : Failure.usage(malformed.getMessage(), "did you mean '" + near + "'?");
     }
   }
 
@@ -106,7 +111,8 @@ public final class Migrate {
     }
     if (moved.isEmpty() && stayed.isEmpty()) {
       throw Failure.refused(
-          "nothing of " + run.in().operand() + " is running", "mosps shows what is");
+          "job " + run.in().operand() + " has no running tasks",
+          "run 'mosps' to list running processes");
     }
     return run.several(moved, stayed);
   }
@@ -137,14 +143,15 @@ public final class Migrate {
 
   private static Failure stayed(String id, JsonValue result) {
     return Failure.refused(
-        result.text("message", id + " did not move"), "mosq why " + id + " says where it could go");
+        result.text("message", id + " did not migrate"),
+        "run 'mosq why " + id + "' to see which nodes can accept the process");
   }
 
   private static void say(Run run, String id, JsonValue result) {
     switch (run.mode()) {
       case JSON -> {}
       case QUIET -> run.out().println(id);
-      case TABLE, WIDE -> run.out().println(result.text("message", id + " moved"));
+      case TABLE, WIDE -> run.out().println(result.text("message", id + " migrated"));
     }
   }
 }

@@ -12,69 +12,66 @@ import java.util.List;
 public final class Mosctl {
   static final Option DEADLINE =
       Option.value(
-          "--deadline", "D", "How long what runs there may take to leave; 60s, of expel 10s.");
-  static final Option YES = Option.flag("-y, --yes", "Does not ask.");
+          "--deadline",
+          "D",
+          "Allow this long for processes to leave the node (default: 60s; 10s for expel).");
+  static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
 
   private static final Operand NODES =
       Operand.any(
-          "NODE", Values.NODE, "Which; without it the node that is asked, and never another.");
+          "NODE",
+          Values.NODE,
+          "Node names (default: the node you are connected to, with no failover to another node).");
 
   private static final Operand CLUSTERS =
-      Operand.any("CLUSTER", Values.ANY, "Which partners; all by default.");
+      Operand.any("CLUSTER", Values.ANY, "Partner clusters (default: all).");
 
   private Mosctl() {}
 
   public static Command<Run> command() {
-    return Run.command("mosctl", "Switches and status of nodes")
+    return Run.command("mosctl", "Show node status and administer nodes")
         .details(
-            "From MOSIX: logmap and nologmap are gone, as each change of the members is logged."
-                + " For gridguests: how many guests a node takes is its slots (mosd --slots), and"
-                + " whose go first mosctl cngpri.")
+            "A job's home node is the node where it was submitted. A guest is a process that runs"
+                + " on a node other than its home.",
+            "For MOSIX users: logmap and nologmap are not supported, because membership changes are"
+                + " always logged. Instead of gridguests, limit the number of guests with 'mosd"
+                + " --slots' and set the priority of each partner cluster with 'mosctl cngpri'.")
         .verbs(verbs())
         .examples("mosctl status", "mosctl drain gamma --deadline 5m", "mosctl noblock beta")
         .exits(
-            "0:done",
-            "1:refused, not found, or something is left there",
-            "2:wrong usage",
-            "3:no node could be reached");
+            "0:success",
+            "1:request refused or not found, or some processes or jobs remain",
+            "2:usage error",
+            "3:no node is reachable");
   }
 
   private static List<Command<Run>> verbs() {
     List<Command<Run>> verbs = new ArrayList<>();
     verbs.add(
-        Run.command("status", "How nodes are: state, load, memory, what runs and waits")
-            .operands(Operand.any("NODE", Values.NODE, "Which; all by default."))
+        Run.command("status", "Show node state, load, memory and task counts")
+            .operands(Operand.any("NODE", Values.NODE, "Nodes to show (default: all)."))
             .examples("mosctl status", "mosctl status beta -o wide")
             .does(NodeVerbs::status));
-    verbs.add(verb("stay", "Its processes stay when the balancer would move them"));
-    verbs.add(verb("nostay", "The balancer may move them again"));
-    verbs.add(verb("lstay", "Of what runs there, its own stays; guests may still be moved"));
-    verbs.add(verb("nolstay", "The balancer may move its own again"));
-    verbs.add(verb("block", "It takes no new work, not even its own"));
-    verbs.add(verb("noblock", "It takes new work again, also from homes that left it out"));
-    verbs.add(verb("expel", "Sends its guests away, and waits").options(DEADLINE));
-    verbs.add(
-        verb("drain", "Block, move or checkpoint what runs there, wait, name what is left")
-            .options(DEADLINE)
-            .examples("mosctl drain gamma", "mosctl drain gamma --deadline 10m"));
-    verbs.add(verb("undrain", "It takes part again"));
-    verbs.add(verb("shutdown", "Drains it and ends its daemon").options(DEADLINE));
-    verbs.add(
-        verb("restart", "Replaces its daemon; commands that run there run on")
-            .examples("mosctl restart beta"));
+    verbs.addAll(switches());
     verbs.addAll(books());
     verbs.add(
-        Run.command("forget", "Takes your word that a lost node is dead and stays so")
+        Run.command("forget", "Declare a lost node permanently dead")
             .details(
-                "What it ran begins again elsewhere at once, without waiting for the leases. Say it"
-                    + " of a node that runs on, and its work may run twice.")
-            .operands(Operand.some("NODE", Values.NODE, "Which."))
+                "Tasks that ran on the node restart elsewhere immediately, without waiting for"
+                    + " their leases to expire. If the node is in fact still running, those tasks"
+                    + " may run twice.")
+            .operands(Operand.some("NODE", Values.NODE, "Nodes to remove from the cluster."))
             .options(YES)
             .examples("mosctl forget gamma")
             .does(NodeVerbs::forget));
     verbs.add(
-        Run.command("setspeed", "Sets how fast its cores are, relative to the standard core")
-            .operands(Operand.one("SPEED", Values.ANY, "Like 1.5."), NODES)
+        Run.command("setspeed", "Set a node's relative CPU speed")
+            .operands(
+                Operand.one(
+                    "SPEED",
+                    Values.ANY,
+                    "Speed relative to the standard core, 0.01 to 100, e.g. 1.5."),
+                NODES)
             .examples("mosctl setspeed 1.5 beta")
             .does(NodeVerbs::setSpeed));
     verbs.addAll(questions());
@@ -83,24 +80,73 @@ public final class Mosctl {
     return verbs;
   }
 
+  private static List<Command<Run>> switches() {
+    return List.of(
+        verb("stay", "Disable automatic migration off a node"),
+        verb("nostay", "Re-enable automatic migration (undo stay)"),
+        verb("lstay", "Keep a node's own jobs from migrating away")
+            .details(
+                "The load balancer no longer migrates processes that were submitted on the node and"
+                    + " are running there. It may still migrate guests, which were submitted on"
+                    + " other nodes."),
+        verb("nolstay", "Let a node's own jobs migrate (undo lstay)"),
+        verb("block", "Stop a node from accepting new work")
+            .details(
+                "Running processes continue. No new task starts on the node, even if it was"
+                    + " submitted there."),
+        verb("noblock", "Let a node accept new work (undo block)")
+            .details(
+                "Also clears any temporary exclusion of the node that was caused by repeated task"
+                    + " failures."),
+        verb("expel", "Migrate running processes off a node")
+            .details(
+                "Waits for the migrations and lists the processes that remain. Unlike drain, this"
+                    + " does not stop the node from accepting new work.")
+            .options(DEADLINE),
+        verb("drain", "Block a node and move its work elsewhere")
+            .details(
+                "Stops the node from accepting new work, migrates or checkpoints its running"
+                    + " processes, and waits for them to leave. Lists the processes that remain at"
+                    + " the deadline.")
+            .options(DEADLINE)
+            .examples("mosctl drain gamma", "mosctl drain gamma --deadline 10m"),
+        verb("undrain", "Return a drained node to service"),
+        verb("shutdown", "Drain a node and stop its daemon")
+            .details(
+                "Processes that cannot migrate or be checkpointed receive SIGTERM immediately. To"
+                    + " let them finish, run 'mosctl drain' first.")
+            .options(DEADLINE),
+        verb("restart", "Restart a node's daemon; commands keep running")
+            .examples("mosctl restart beta"));
+  }
+
   private static List<Command<Run>> books() {
     return List.of(
-        Run.command("backup", "Copies its job records, blobs and output while it runs")
+        Run.command("backup", "Back up a running node's job data")
             .details(
-                "mosd --restore-from brings them back. The directory is one of that node's machine,"
-                    + " and must not exist yet.")
+                "Copies the node's job records, stored files (blobs) and job output. DIRECTORY is a"
+                    + " path on that node's machine and must not exist yet. To restore the backup,"
+                    + " use 'mosd --restore-from'.")
             .operands(
-                Operand.one("DIRECTORY", Values.DIRECTORY, "Where to."),
-                Operand.maybe("NODE", Values.NODE, "Whose; this one's by default."))
+                Operand.one("DIRECTORY", Values.DIRECTORY, "Directory to create for the backup."),
+                Operand.maybe(
+                    "NODE",
+                    Values.NODE,
+                    "Node to back up (default: the node you are connected to)."))
             .examples("mosctl backup /backups/monday", "mosctl backup /backups/beta beta")
             .does(NodeVerbs::backup),
-        Run.command("adopt", "Opens the job records of a lost node whose disk is in this machine")
+        Run.command("adopt", "Take over a lost node's jobs from its disk")
             .details(
-                "A daemon of the lost node's name is started beside the one that is asked. It keeps"
-                    + " its queue and its history and runs nothing itself, and ends with that one."
-                    + " Never say it of a copy while the original may run.")
+                "Attach the lost node's disk to the machine of NODE first. NODE then starts a"
+                    + " second daemon under the lost node's name. That daemon manages the lost"
+                    + " node's queue and history, runs no tasks itself, and stops when NODE stops."
+                    + " Never adopt a copy of a data directory while the original node may still be"
+                    + " running.")
             .operands(
-                Operand.one("DIR", Values.DIRECTORY, "Its data directory, as it is reached there."),
+                Operand.one(
+                    "DIR",
+                    Values.DIRECTORY,
+                    "The lost node's data directory, as a path on the machine of NODE."),
                 NODES)
             .examples("mosctl adopt /mnt/disk/mosey/alpha beta")
             .does(NodeVerbs::adopt));
@@ -108,24 +154,30 @@ public final class Mosctl {
 
   private static List<Command<Run>> homes() {
     return List.of(
-        Run.command("bring", "Brings back what is at home there and runs elsewhere, and waits")
-            .details("What can't move (--move never) or finds no room is named.")
+        Run.command("bring", "Migrate a node's own jobs back to it")
+            .details(
+                "Migrates back the running processes that were submitted on the node but run"
+                    + " elsewhere, and waits for them. Lists any that cannot migrate (--move never)"
+                    + " or do not fit on the node.")
             .operands(NODES)
             .examples("mosctl bring beta")
             .does(HomeVerbs::bring),
-        Run.command("isolate", "Guests out, its own back, and neither again until rejoin")
+        Run.command("isolate", "Make a node run only its own jobs")
             .details(
-                "Its own jobs run there alone, also those that wait. It stays a member, and"
-                    + " answers for its jobs. To part a whole cluster: setcl CLUSTER --no-go"
-                    + " --no-come.")
+                "Migrates guests away and brings the node's own processes back. Until 'mosctl"
+                    + " rejoin', the node accepts no guests, and jobs submitted on it, including"
+                    + " pending ones, run only there. The node remains a cluster member and still"
+                    + " answers requests about its jobs. To isolate a whole cluster, run 'setcl"
+                    + " CLUSTER --no-go --no-come'.")
             .operands(NODES)
             .examples("mosctl isolate beta")
             .does(HomeVerbs::isolate),
-        verb("rejoin", "It takes guests and gives its own away again"),
-        Run.command("retire", "Drains it, waits for the jobs of its home, and shuts it down")
+        verb("rejoin", "Let a node share work again (undo isolate)"),
+        Run.command("retire", "Shut down a node once its jobs have finished")
             .details(
-                "What has not ended by the deadline is named, and its daemon runs on, drained; say"
-                    + " it again to wait longer.")
+                "Drains the node, waits for the jobs that were submitted on it, and stops its"
+                    + " daemon. Jobs that have not finished by the deadline are listed, and the"
+                    + " node stays up but drained. Run the command again to wait longer.")
             .operands(NODES)
             .options(DEADLINE)
             .examples("mosctl retire gamma --deadline 2h")
@@ -134,42 +186,48 @@ public final class Mosctl {
 
   private static List<Command<Run>> partners() {
     return List.of(
-        Run.command("opengrid", "Partners' jobs may come to the cluster of the node that is asked")
+        Run.command("opengrid", "Accept jobs from partner clusters")
+            .details("Applies to the whole cluster of the node you are connected to.")
             .operands(CLUSTERS)
             .examples("mosctl opengrid")
             .does(run -> HomeVerbs.grid(run, true)),
-        Run.command("closegrid", "They do not come any more")
+        Run.command("closegrid", "Stop accepting jobs from partner clusters")
             .operands(CLUSTERS)
             .examples("mosctl closegrid", "mosctl closegrid bio")
             .does(run -> HomeVerbs.grid(run, false)),
-        Run.command("cngpri", "The priority of a partner's jobs, lower is better; setcl -p")
+        Run.command("cngpri", "Set the priority of a partner cluster's jobs")
             .operands(
-                Operand.one("CLUSTER", Values.ANY, "Whose."),
-                Operand.one("PRIORITY", Values.ANY, "1 to 65534."))
+                Operand.one("CLUSTER", Values.ANY, "Partner cluster."),
+                Operand.one(
+                    "PRIORITY",
+                    Values.ANY,
+                    "Priority from 1 (highest) to 65534 (lowest), as for 'setcl -p'."))
             .examples("mosctl cngpri bio 45")
             .does(HomeVerbs::priority));
   }
 
   private static List<Command<Run>> questions() {
     return List.of(
-        Run.command("getload", "Its load: 1.0 is every core busy once")
+        Run.command("getload", "Print a node's load (1.0 = all cores busy)")
             .operands(NODES)
             .examples("mosctl getload beta")
             .does(run -> NodeVerbs.figure(run, "load")),
-        Run.command("getspeed", "Its speed, relative to the standard core")
+        Run.command("getspeed", "Print a node's relative CPU speed")
+            .details("The standard core has speed 1.0.")
             .operands(NODES)
             .examples("mosctl getspeed beta")
             .does(run -> NodeVerbs.figure(run, "speed")),
-        Run.command("localstatus", "The status of the node that is asked")
+        Run.command("localstatus", "Show the status of the connected node")
             .operands(NODES)
             .examples("mosctl localstatus")
             .does(NodeVerbs::localStatus),
-        Run.command("rstatus", "All figures of a node, one a line, as they come")
+        Run.command("rstatus", "Print a node's raw status, one field per line")
             .operands(NODES)
             .examples("mosctl rstatus beta")
             .does(HomeVerbs::raw),
-        Run.command("whois", "Name, address and HTTP interface of nodes")
-            .operands(Operand.any("WHO", Values.NODE, "A name or an address; all by default."))
+        Run.command("whois", "Look up node names, addresses and HTTP URLs")
+            .operands(
+                Operand.any("WHO", Values.NODE, "Node names or addresses (default: all nodes)."))
             .examples("mosctl whois", "mosctl whois 10.0.0.5")
             .does(NodeVerbs::whoIs),
         AuditVerb.command());

@@ -33,22 +33,33 @@ import java.util.Optional;
 public final class Moskey {
   private static final Option SEED =
       Option.value(
-              "--seed", "HOST:PORT", "How the new machine reaches a node; else the nodes' own.")
+              "--seed",
+              "HOST:PORT",
+              "Put this node address in the invitation (default: the addresses that the nodes"
+                  + " report).")
           .many();
   private static final Option HOST =
-      Option.value("--host", "ADDR", "This machine's address for the others; found by itself.");
+      Option.value(
+          "--host",
+          "ADDR",
+          "Set the address at which other machines reach this one (default: detected"
+              + " automatically).");
   private static final Option NAME =
-      Option.value("--name", "NAME", "The new node's name; this machine's.");
+      Option.value(
+          "--name", "NAME", "Set the name of the new node (default: this machine's name).");
   private static final Option REPLACE =
-      Option.flag("--replace", "Puts it in the place of another cluster's key.");
-  private static final Option NO_START = Option.flag("--no-start", "Does not start a node.");
+      Option.flag("--replace", "Overwrite an existing key from another cluster.");
+  private static final Option NO_START =
+      Option.flag("--no-start", "Save the key without starting a node.");
   private static final Option PATIENCE =
-      Option.value("--patience", "D", "How long to wait to be let in; 150s.");
-  private static final Option TOKEN = Option.flag("--token", "Prints the token for HTTP, alone.");
+      Option.value(
+          "--patience", "D", "Wait this long for the cluster to admit the node (default: 150s).");
+  private static final Option TOKEN =
+      Option.flag("--token", "Print only the token for the HTTP API.");
   private static final Option DAYS =
-      Option.value("--days", "N", "How long it opens something: 1 to 366; 30.");
+      Option.value("--days", "N", "Make the token valid for N days, 1 to 366 (default: 30).");
   private static final Option FORCE =
-      Option.flag("--force", "Goes on without nodes that are away.");
+      Option.flag("--force", "Rotate the key even if some nodes are unreachable.");
   private static final long DAYS_USUAL = 30;
   private static final double PATIENCE_SECONDS = 150;
   private static final Duration ROTATION = Duration.ofSeconds(60);
@@ -56,54 +67,58 @@ public final class Moskey {
   private Moskey() {}
 
   public static Command<Run> command() {
-    return Run.command("moskey", "The cluster's key: let other machines in")
+    return Run.command("moskey", "Manage the cluster key and add machines")
         .verbs(
             List.of(
-                Run.command("invite", "Prints one line; pasted on another machine, it joins")
+                Run.command("invite", "Print an invitation for another machine to join")
                     .details(
-                        "Whoever sees the line can join: it is a secret. Through a pipe it is in"
-                            + " no list of processes and in no shell's history.",
-                        "Nodes that listen on this machine only are opened to others first; what"
-                            + " runs there runs on. The other machine must reach the port of each"
-                            + " node, 17355 for the first, and be reached at its own.")
+                        "Prints a command to paste on the other machine. Keep it secret: anyone who"
+                            + " has it can join the cluster. Passing it through a pipe keeps it out"
+                            + " of process lists and shell history.",
+                        "Nodes that listen only on localhost are first reconfigured to accept"
+                            + " remote connections; their jobs keep running. The new machine must"
+                            + " be able to reach the port of each node (17355 for the first), and"
+                            + " the nodes must be able to reach its port.")
                     .options(SEED, HOST)
                     .examples("moskey invite", "moskey invite -o quiet | ssh other moskey join")
                     .does(Moskey::invite),
-                Run.command("join", "Takes an invitation: keeps the key and starts a node")
+                Run.command("join", "Join a cluster using an invitation")
                     .operands(
                         Operand.any(
-                            "LINE", Values.ANY, "What moskey invite printed; else it is read."))
+                            "LINE",
+                            Values.ANY,
+                            "Invitation printed by 'moskey invite' (default: read from stdin)."))
                     .details(
-                        "A join that is refused leaves nothing behind, and so does one that nobody"
-                            + " has answered within --patience.")
+                        "Saves the cluster key and starts a node. If the cluster refuses the node"
+                            + " or does not respond within --patience, these changes are undone.")
                     .options(NAME, HOST, REPLACE, NO_START, PATIENCE)
                     .examples("moskey join mosey1-...", "moskey join < invitation")
                     .does(Moskey::join),
                 Adding.command(),
-                Run.command("show", "Which key this is")
+                Run.command("show", "Show the key's fingerprint, location and expiry")
                     .options(TOKEN)
                     .examples(
                         "moskey show",
                         "curl -H \"Authorization: Bearer $(moskey show --token)\" ...")
                     .does(Moskey::show),
-                Run.command("token", "Prints a token of your own, for use from elsewhere")
+                Run.command("token", "Print a personal token for remote access")
                     .details(
-                        "Only on a machine whose node several people share: it knows you by your"
-                            + " login there, and needs no key of yours.",
-                        "Whoever has the token is you until it ends. Elsewhere MOSEY_TOKEN takes"
-                            + " it, and MOSEY_NODE the address of a node; the web page asks for"
-                            + " it.")
+                        "Works only on a machine that runs a multi-user node. The node identifies"
+                            + " you by your login, so you do not need a key.",
+                        "Anyone who has the token can act as you until it expires. On another"
+                            + " machine, set MOSEY_TOKEN to the token and MOSEY_NODE to the address"
+                            + " of a node. The web page also asks for this token.")
                     .options(DAYS)
                     .examples("moskey token --days 7")
                     .does(Moskey::token),
-                Run.command("rotate", "Gives all nodes a new key while they run")
+                Run.command("rotate", "Replace the cluster key on all running nodes")
                     .details(
-                        "For when the key has leaked: a moment later nobody gets in with the old"
-                            + " one, and invitations made before are void. Every node that is known"
-                            + " must be up; what was interrupted is finished by saying it again.",
-                        "By force a node that is away is left out, with the old key. To let it in"
-                            + " again, stop it and give it there what moskey invite prints, and"
-                            + " --replace.")
+                        "Use this if the key has leaked. The old key stops working moments later,"
+                            + " and so do all earlier invitations. Every known node must be up. If"
+                            + " the rotation is interrupted, run the command again to finish it.",
+                        "With --force, unreachable nodes are skipped and keep the old key. To"
+                            + " readmit such a node, stop it and run 'moskey join --replace' on its"
+                            + " machine with a new invitation from 'moskey invite'.")
                     .options(FORCE)
                     .examples("moskey rotate")
                     .does(Moskey::rotate)))
@@ -129,7 +144,8 @@ public final class Moskey {
       case TABLE, WIDE -> run.out().println("moskey join " + line);
     }
     if (run.caller().terminal().out()) {
-      run.note("paste this line on the other machine; whoever sees it can join");
+      run.note(
+          "paste this line on the other machine, and keep it secret: anyone who has it can join");
     }
     return 0;
   }
@@ -165,9 +181,9 @@ public final class Moskey {
     if (run.mode().forPeople()) {
       run.out()
           .println(
-              "the key "
+              "saved cluster key "
                   + invitation.key().fingerprint()
-                  + " is in "
+                  + " in "
                   + run.keys().directory().path());
     }
     return 0;
@@ -183,7 +199,8 @@ public final class Moskey {
         keys.delete();
       }
     } catch (IOException stays) {
-      run.note("the key of the invitation stays here: " + FileTrouble.why(stays));
+      run.note(
+          "cannot remove the invitation's key after the failed join: " + FileTrouble.why(stays));
     }
   }
 
@@ -208,8 +225,8 @@ public final class Moskey {
       }
       if (present.isPresent() && !run.in().has(REPLACE)) {
         throw Failure.refused(
-            "there is another cluster's key in " + run.keys().directory().path(),
-            "--replace puts this one in its place; nodes with the other one must be stopped");
+            "a key for another cluster already exists in " + run.keys().directory().path(),
+            "stop the nodes that use that key, then add --replace to overwrite it");
       }
       run.keys().directory().write(key);
       return present;
@@ -226,8 +243,8 @@ public final class Moskey {
           Machines.towards(new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port())));
     } catch (IOException | java.io.UncheckedIOException unreachable) {
       throw Failure.refused(
-          seed.host() + " can't be reached from here: " + unreachable.getMessage(),
-          "--host ADDR names this machine's address");
+          "cannot reach " + seed.host() + ": " + unreachable.getMessage(),
+          "give this machine's address with --host ADDR");
     }
   }
 
@@ -243,10 +260,10 @@ public final class Moskey {
       case TABLE, WIDE ->
           run.out()
               .println(
-                  "the key is now "
+                  "the cluster key is now "
                       + fingerprint
                       + (nodes == 1 ? " on 1 node" : " on " + nodes + " nodes")
-                      + "; invitations made before are void");
+                      + "; earlier invitations are no longer valid");
     }
     List<String> old = new ArrayList<>(done.texts("away"));
     if (hasAnother(run, fingerprint)) {
@@ -256,8 +273,8 @@ public final class Moskey {
         who ->
             run.note(
                 who
-                    + " has the old key: moskey join --replace there takes what moskey invite"
-                    + " prints on a node"));
+                    + " still has the old key; on that machine, run 'moskey join --replace' with a"
+                    + " new invitation from 'moskey invite'"));
     return 0;
   }
 
@@ -281,8 +298,9 @@ public final class Moskey {
             .orElseThrow(
                 () ->
                     Failure.refused(
-                        "no node of this machine is shared by several people",
-                        "moskey show --token prints the token of a cluster of your own"));
+                        "cannot issue a personal token: no multi-user node is running on this"
+                            + " machine",
+                        "for a single-user cluster, run 'moskey show --token'"));
     if (run.mode() == Mode.JSON) {
       run.json(
           new JsonValue.Members()
@@ -304,7 +322,7 @@ public final class Moskey {
         || Long.parseLong(typed) < 1
         || Long.parseLong(typed) > Pass.LONGEST.toDays()) {
       throw Failure.usage(
-          "--days must be from 1 to " + Pass.LONGEST.toDays() + ", was '" + typed + "'", null);
+          "invalid value '" + typed + "' for --days: expected 1 to " + Pass.LONGEST.toDays(), null);
     }
     return Long.parseLong(typed);
   }

@@ -18,32 +18,37 @@ import java.util.List;
 
 /** {@code mosps}: ps over the cluster. */
 public final class Mosps {
-  private static final Option USER = Option.value("-u, --user", "USER", "Only this user's.");
+  private static final Option USER =
+      Option.value("-u, --user", "USER", "Show only this user's processes.");
   private static final Option HOST =
-      Option.value("--host", "NODE", "Only what runs there.").of(Values.NODE);
-  private static final Option ALL = Option.flag("-a, --all", "Everybody's.");
-  private static final Option AT_HOME = Option.flag("-L", "Only what runs at its home.");
+      Option.value("--host", "NODE", "Show only processes running on this node.").of(Values.NODE);
+  private static final Option ALL = Option.flag("-a, --all", "Show the processes of all users.");
+  private static final Option AT_HOME =
+      Option.flag("-L", "Show only processes running on their home node.");
   private static final Option AWAY =
-      Option.flag("-O, -V", "Only what runs away from its home, as a guest.");
+      Option.flag("-O, -V", "Show only guests: processes running away from their home node.");
 
   private Mosps() {}
 
   public static Command<Run> command() {
-    return Run.command("mosps", "What runs in the cluster, and where")
+    return Run.command("mosps", "List running processes across the cluster")
         .details(
-            "Without -a and -u it is what you have submitted.",
-            "STATE is starting, running, moving or frozen. CPU is the share of one core since it"
-                + " started, TIME its processor time, MEM its resident memory. -o wide adds home,"
-                + " attempt (INC), number of moves, lease, job, and in FRZ who froze it (A its"
-                + " host, for load or memory; M somebody, by migrate; N/A it can only stand"
-                + " still).",
-            "CANTMOVE says why the balancer leaves it where it is: never (its job was submitted"
-                + " so), attached (a mosrun reads what it writes), locked, or large (its image is"
-                + " above the tune cost.image-max). For all else mosq why ID has the figures.",
-            "From MOSIX: WHERE is HOST, and FROM is HOME. For -N, -D and -P there is -o wide, with"
-                + " the number of moves; estimates and PIDs there are none. For -I and -M: nodes"
-                + " have names, and mosctl whois tells their addresses. For -S: mosq show ID, of an"
-                + " array.")
+            "By default, lists only your own processes. A process's home node is the node where it"
+                + " was submitted.",
+            "STATE is starting, running, moving or frozen. CPU is the average use of one core since"
+                + " the process started, TIME is its CPU time, and MEM is its resident memory.",
+            "-o wide adds the home node, attempt number (INC), number of migrations (NMIGS), lease,"
+                + " job, CANTMOVE and FRZ. FRZ shows how the process was frozen: A (automatically"
+                + " by its host, because of load or memory), M (manually, with migrate) or N/A (it"
+                + " cannot be checkpointed, only suspended).",
+            "CANTMOVE shows why the load balancer does not migrate the process: never (migration is"
+                + " off for the job), attached (mosrun is streaming its output), locked (submitted"
+                + " with --lock) or large (its checkpoint exceeds the tuning parameter"
+                + " cost.image-max). For other reasons, run 'mosq why ID'.",
+            "For MOSIX users: the WHERE column is now HOST, and FROM is HOME. Instead of -N, -D and"
+                + " -P, use -o wide, which shows the number of migrations but no time estimates or"
+                + " Linux PIDs. Instead of -I and -M, run 'mosctl whois' to see node addresses."
+                + " Instead of -S, run 'mosq show ID' on an array.")
         .options(USER, HOST, Together.JOB, ALL, AT_HOME, AWAY)
         .examples(
             "mosps",

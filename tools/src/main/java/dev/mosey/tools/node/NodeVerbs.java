@@ -56,21 +56,27 @@ final class NodeVerbs {
 
   /** What a newcomer tries first is to move a program that knows nothing of it. */
   private static void tellOfMoves(Run run, List<JsonValue> nodes) {
-    List<String> without =
+    List<JsonValue> hosts =
         nodes.stream()
             .filter(node -> node.text("state", "").equals("up") && node.has("slots"))
+            .toList();
+    if (hosts.isEmpty()) {
+      return;
+    }
+    List<String> without =
+        hosts.stream()
             .filter(node -> !node.texts("labels").contains(Resources.MOVES_ANY))
             .map(node -> node.text("name"))
             .toList();
     if (without.isEmpty()) {
-      run.note("any program moves here: mosq submit --move live");
+      run.note("live migration is available; submit jobs with 'mosq submit --move live' to use it");
     } else {
       run.note(
-          "programs that don't save themselves can't move to "
+          "live migration is not available on "
               + String.join(", ", without)
-              + ": features "
+              + "; run 'features "
               + without.getFirst()
-              + " says why");
+              + "' to see why");
     }
   }
 
@@ -140,7 +146,7 @@ final class NodeVerbs {
     String known =
         String.format(
             Locale.ROOT,
-            "%s knows of loads that are %.2f s old on average, %.2f s at most",
+            "%s: load reports from other nodes are %.2f s old on average, %.2f s at most",
             node.text("name"),
             ages.number("average"),
             ages.number("maximal"));
@@ -149,21 +155,21 @@ final class NodeVerbs {
     String formula =
         Double.isNaN(expected)
             ? ""
-            : String.format(Locale.ROOT, " (%.2f s by the formula)", expected);
+            : String.format(Locale.ROOT, " (expected average: %.2f s)", expected);
     run.out().println();
-    run.out().println(known + formula + "; " + node.text("moves_pay", "nothing has moved"));
+    run.out().println(known + formula + "; " + node.text("moves_pay", "no migrations yet"));
   }
 
   private static String note(Run run, JsonValue node) {
     List<String> notes = new ArrayList<>();
     if (node.has("away")) {
-      notes.add("away since " + run.local(node.text("away")));
+      notes.add("unreachable since " + run.local(node.text("away")));
     }
     if (node.has("closed")) {
-      notes.add("takes no guests: " + node.text("closed"));
+      notes.add("not accepting guests: " + node.text("closed"));
     }
     if (node.has("left_out")) {
-      notes.add("left out: " + node.text("left_out"));
+      notes.add("temporarily excluded: " + node.text("left_out"));
     }
     String supervision = node.text("supervision", "native");
     if (!supervision.equals("native")) {
@@ -171,13 +177,13 @@ final class NodeVerbs {
     }
     List<String> unread = node.texts("unread");
     if (!unread.isEmpty()) {
-      notes.add("can't read " + String.join(", ", unread));
+      notes.add("cannot read " + String.join(", ", unread));
     }
     if (node.number("caution") > 1) {
       notes.add(node.text("moves_pay", ""));
     }
     if (node.isTrue("stay")) {
-      notes.add("stay");
+      notes.add("stay (no automatic migration)");
     }
     return String.join("; ", notes);
   }
@@ -203,8 +209,8 @@ final class NodeVerbs {
     }
     if (!(speed >= 0.01 && speed <= 100)) {
       throw Failure.usage(
-          "a speed is from 0.01 to 100, was '" + run.in().operand() + "'",
-          "it comes first: mosctl setspeed 1.5 beta");
+          "invalid speed '" + run.in().operand() + "': expected a number from 0.01 to 100",
+          "give the speed before the node, e.g. 'mosctl setspeed 1.5 beta'");
     }
     List<String> operands = run.in().operands();
     JsonValue.Members body = new JsonValue.Members().put("speed", speed);
@@ -224,7 +230,9 @@ final class NodeVerbs {
   static int adopt(Run run) {
     List<String> operands = run.in().operands();
     if (operands.size() > 2) {
-      throw Failure.usage("a disk is in one machine", "mosctl adopt DIR NODE");
+      throw Failure.usage(
+          "adopt accepts only one node",
+          "name the node whose machine has the disk: 'mosctl adopt DIR NODE'");
     }
     String directory = directory(run, "DIR");
     JsonValue.Members body = new JsonValue.Members().put("directory", directory);
@@ -234,7 +242,7 @@ final class NodeVerbs {
   private static String directory(Run run, String label) {
     String typed = run.in().operand();
     if (typed.isEmpty()) {
-      throw Failure.usage(label + " is empty", null);
+      throw Failure.usage(label + " must not be empty", null);
     }
     return run.caller().file(typed).toString();
   }
@@ -252,9 +260,9 @@ final class NodeVerbs {
     run.caller()
         .err()
         .print(
-            "mosctl: is "
+            "mosctl: declare "
                 + String.join(", ", names)
-                + " dead for good? If it still runs, its work may run twice. [y/N] ");
+                + " permanently dead? If a node is still running, its tasks may run twice. [y/N] ");
     run.caller().err().flush();
     int answer;
     try {
@@ -298,10 +306,10 @@ final class NodeVerbs {
       if (run.mode().forPeople()) {
         run.out().println(message.startsWith(name) ? message : name + ": " + message);
         if (!left.isEmpty()) {
-          run.note(name + " still has " + String.join(", ", left));
+          run.note("still on " + name + ": " + String.join(", ", left));
         }
         if (!away.isEmpty()) {
-          run.note("still away from " + name + ": " + String.join(", ", away));
+          run.note("not brought back to " + name + ": " + String.join(", ", away));
         }
       }
     }
@@ -335,12 +343,14 @@ final class NodeVerbs {
       words.addAll(run.in().operands()); // a directory or a speed comes first
       words.add(own.getFirst());
       throw Failure.usage(
-          "which node? several of yours run here: " + String.join(", ", own),
-          "name it: " + String.join(" ", words));
+          "no node given, and several of your nodes run on this machine: " + String.join(", ", own),
+          "name the node, e.g. '" + String.join(" ", words) + "'");
     }
     String name = run.client().askHere(Request.get("/status")).json().text("node");
     if (name == null) {
-      throw Failure.refused(run.client().current() + " does not say its name", "name the node");
+      throw Failure.refused(
+          run.client().current() + " did not report its node name",
+          "give the node name as an argument");
     }
     return name;
   }
@@ -379,7 +389,10 @@ final class NodeVerbs {
     for (String who : asked) {
       if (nodes.stream().noneMatch(node -> isCalled(node, who))) {
         throw new Failure(
-            Failure.REFUSED, "not_found", "no node is called '" + who + "'", "mosctl status");
+            Failure.REFUSED,
+            "not_found",
+            "no node has the name or address '" + who + "'",
+            "run 'mosctl whois' to list names and addresses");
       }
     }
     Table table = new Table().column("NODE").column("ADDRESS").column("HTTP");

@@ -15,18 +15,20 @@ import java.util.List;
 /** {@code tune}: the thresholds that steer the balancer. */
 public final class TuneTool {
   private static final Option SET =
-      Option.value("--set", "NAME=VALUE", "Changes one for the whole cluster, for good.").many();
+      Option.value(
+              "--set", "NAME=VALUE", "Set a tuning parameter permanently for the whole cluster.")
+          .many();
 
   private static final int UNPROCESSABLE = 422;
 
   private TuneTool() {}
 
   public static Command<Run> command() {
-    return Run.command("tune", "Show and set what steers the balancer")
+    return Run.command("tune", "Show or set load balancer tuning parameters")
         .alias("mostune")
         .details(
-            "A change is in force on all nodes within seconds and survives restarts. -o wide shows"
-                + " ranges and meanings.")
+            "Changes take effect on all nodes within seconds and persist across restarts. Use -o"
+                + " wide to see the valid range of each parameter.")
         .verbs(verbs())
         .options(SET)
         .setsBy(SET)
@@ -36,7 +38,10 @@ public final class TuneTool {
 
   private static List<Command<Run>> verbs() {
     List<Command<Run>> verbs = new ArrayList<>();
-    verbs.add(Run.command("show", "Shows them").examples("tune show -o wide").does(TuneTool::show));
+    verbs.add(
+        Run.command("show", "List the tuning parameters and their values")
+            .examples("tune show -o wide")
+            .does(TuneTool::show));
     verbs.addAll(MeasureVerbs.verbs());
     return verbs;
   }
@@ -56,7 +61,9 @@ public final class TuneTool {
     for (String pair : run.in().all(SET)) {
       int equals = pair.indexOf('=');
       if (equals < 1 || equals == pair.length() - 1) {
-        throw Failure.usage("--set needs NAME=VALUE, was '" + pair + "'", "tune lists the names");
+        throw Failure.usage(
+            "invalid value '" + pair + "' for --set: expected NAME=VALUE",
+            "run 'tune' to list the parameters");
       }
       body.put(pair.substring(0, equals).strip(), pair.substring(equals + 1).strip());
     }

@@ -114,7 +114,8 @@ class NodeToolsTest extends ToolTestBase {
             new Seen(
                 1,
                 "",
-                "migrate: beta has no room\nhint: mosq why alpha.4 says where it could go\n"));
+                "migrate: beta has no room\n"
+                    + "hint: run 'mosq why alpha.4' to see which nodes can accept the process\n"));
     assertThat(typist.types("migrate alpha.4 beta --json"))
         .isEqualTo(new Seen(1, stayed + "\n", ""));
   }
@@ -137,10 +138,12 @@ class NodeToolsTest extends ToolTestBase {
             new Seen(
                 1,
                 "alpha.3.0 moved\n",
-                "migrate: beta is full\nhint: mosq why alpha.3.1 says where it could go\n"));
+                "migrate: beta is full\n"
+                    + "hint: run 'mosq why alpha.3.1' to see which nodes can accept the"
+                    + " process\n"));
     String full =
         "{\"code\":\"refused\",\"message\":\"beta is full\","
-            + "\"hint\":\"mosq why alpha.3.1 says where it could go\"}";
+            + "\"hint\":\"run 'mosq why alpha.3.1' to see which nodes can accept the process\"}";
     assertThat(typist.types("migrate -j sim beta -o json").out())
         .isEqualTo(
             "{\"items\":[{\"moved\":true,\"message\":\"alpha.3.0 moved\"}],\"error\":"
@@ -187,13 +190,14 @@ class NodeToolsTest extends ToolTestBase {
                 """
                 NODE   STATE  MODE  LOAD  SPEED  CORES  RUN  WAIT  FREE   MEM   AGE  NOTE
                 alpha  up     open  0.50   1.00      2  1/2     3  1.0G  8.0G  0.4s  -
-                beta   away   -        -      -      -    -     -     -     -     -  away since %s
+                beta   away   -        -      -      -    -     -     -     -     -  %s
                 """
-                    .formatted("2030-01-01T00:00:00"),
-                "mosctl: any program moves here: mosq submit --move live\n"));
+                    .formatted("unreachable since 2030-01-01T00:00:00"),
+                "mosctl: live migration is available; submit jobs with 'mosq submit --move live' to"
+                    + " use it\n"));
     assertThat(typist.onTerminal().with("COLUMNS", "80").types("mosctl status").err())
         .as("what the table has no room for")
-        .startsWith("mosctl: beta: away since 2030-01-01T00:00:00\n");
+        .startsWith("mosctl: beta: unreachable since 2030-01-01T00:00:00\n");
     assertThat(typist.types("mosctl status --json").out()).isEqualTo(NODES + "\n");
     assertThat(typist.types("mosctl whois 10.0.0.5"))
         .isEqualTo(
@@ -205,6 +209,14 @@ class NodeToolsTest extends ToolTestBase {
   }
 
   @Test
+  void statusOfAnUnreachableNodeSaysNothingAboutLiveMigration() {
+    node.on("GET /nodes/beta", "{\"name\":\"beta\",\"state\":\"away\"}");
+    Seen seen = typist.types("mosctl status beta");
+    assertThat(seen.status()).isZero();
+    assertThat(seen.err()).isEmpty();
+  }
+
+  @Test
   void theAgesOfTwoNodesAreShownWithoutTheFormula() {
     String ages = "{\"items\":[{\"name\":\"alpha\",\"moves_pay\":\"moves pay\",\"ages\":{%s}}]}";
     node.on("GET /nodes?limit=500", ages.formatted("\"average\":0.5,\"maximal\":1"));
@@ -213,7 +225,7 @@ class NodeToolsTest extends ToolTestBase {
     node.on("GET /nodes?limit=500", ages.formatted("\"average\":1,\"maximal\":1,\"expected\":2"));
     typist.types("mosctl status -o quiet");
     assertThat(typist.types("mosctl status -o wide").out())
-        .endsWith("1.00 s at most (2.00 s by the formula); moves pay\n");
+        .endsWith("1.00 s at most (expected average: 2.00 s); moves pay\n");
   }
 
   @Test
@@ -222,7 +234,7 @@ class NodeToolsTest extends ToolTestBase {
         "POST /nodes/beta/drain",
         "{\"node\":\"beta\",\"message\":\"drained but for 1\",\"left\":[\"alpha.3\"]}");
     assertThat(typist.types("mosctl drain beta --deadline 2m"))
-        .isEqualTo(new Seen(1, "beta: drained but for 1\n", "mosctl: beta still has alpha.3\n"));
+        .isEqualTo(new Seen(1, "beta: drained but for 1\n", "mosctl: still on beta: alpha.3\n"));
     assertThat(node.asked().getLast().body()).isEqualTo("{\"deadline_seconds\":120}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
     typist.types("mosctl shutdown beta");
@@ -252,13 +264,13 @@ class NodeToolsTest extends ToolTestBase {
         .isEqualTo(
             new Seen(
                 1,
-                "beta has 1 process of its own back\n",
-                "mosctl: no room\nmosctl: still away from beta: beta.3\n"));
+                "beta: brought back 1 of its own processes\n",
+                "mosctl: no room\nmosctl: not brought back to beta: beta.3\n"));
     assertThat(node.lines().stream().filter(line -> line.startsWith("POST")))
         .containsExactly("POST /processes/beta.1/migrate", "POST /processes/beta.3/migrate");
     node.on("POST /nodes/beta/isolate", "{\"node\":\"beta\",\"message\":\"beta gave 2 away\"}");
     assertThat(typist.types("mosctl isolate beta -o json").out())
-        .contains("\"away\":[]", "beta gave 2 away; has 2 processes of its own back");
+        .contains("\"away\":[]", "beta gave 2 away; brought back 2 of its own processes");
   }
 
   @Test
@@ -268,7 +280,7 @@ class NodeToolsTest extends ToolTestBase {
     node.on("GET /jobs/beta.7/wait?timeout=1", "{\"id\":\"beta.7\",\"state\":\"waiting\"}");
     Seen seen = typist.types("mosctl retire beta --deadline 0.5s");
     assertThat(seen.status()).isEqualTo(1);
-    assertThat(seen.err()).isEqualTo("mosctl: beta still has beta.7\n");
+    assertThat(seen.err()).isEqualTo("mosctl: still on beta: beta.7\n");
     assertThat(node.lines()).doesNotContain("POST /nodes/beta/shutdown");
     node.on(
         "GET /jobs/beta.7/wait?timeout=1",
@@ -301,11 +313,11 @@ class NodeToolsTest extends ToolTestBase {
                 2,
                 "",
                 """
-                mosctl: which node? several of yours run here: alpha, beta
-                hint: name it: mosctl block alpha
+                mosctl: no node given, and several of your nodes run on this machine: alpha, beta
+                hint: name the node, e.g. 'mosctl block alpha'
                 """));
     assertThat(typist.types("mosctl backup /backup").err())
-        .endsWith("hint: name it: mosctl backup /backup alpha\n");
+        .endsWith("hint: name the node, e.g. 'mosctl backup /backup alpha'\n");
     node.on("POST /nodes/beta/block", "{\"node\":\"beta\",\"message\":\"takes no guests\"}");
     assertThat(typist.types("mosctl block beta").status()).isZero();
   }
@@ -332,7 +344,10 @@ class NodeToolsTest extends ToolTestBase {
     assertThat(typist.types("bestnode"))
         .isEqualTo(
             new Seen(
-                1, "", "bestnode: no node could take it now\nhint: bestnode -w waits for one\n"));
+                1,
+                "",
+                "bestnode: no node can accept the process right now\n"
+                    + "hint: add -w to wait until a node is available\n"));
     assertThat(typist.types("bestnode -w -G -u -n").out()).isEqualTo("beta\n");
   }
 
@@ -376,18 +391,24 @@ class NodeToolsTest extends ToolTestBase {
     node.on("POST /key/rotate", whole).on("POST /key/rotate", forced);
     assertThat(typist.types("moskey rotate"))
         .isEqualTo(
-            new Seen(0, "the key is now ab12 on 2 nodes; invitations made before are void\n", ""));
+            new Seen(
+                0,
+                "the cluster key is now ab12 on 2 nodes; earlier invitations are no longer valid\n",
+                ""));
     assertThat(node.asked().getLast().body()).isEqualTo("{\"force\":false}");
     assertThat(typist.types("moskey rotate -o quiet").out()).isEqualTo("cd34\n");
 
     Path keys = directory.resolve(".config/mosey");
     new KeyDirectory(keys).write(TestKeys.material());
     Seen seen = typist.types("moskey rotate --force");
-    assertThat(seen.out()).startsWith("the key is now cd34 on 1 node;");
+    assertThat(seen.out()).startsWith("the cluster key is now cd34 on 1 node;");
     assertThat(seen.err().lines())
         .satisfiesExactly(
-            away -> assertThat(away).startsWith("moskey: beta has the old key: moskey join "),
-            here -> assertThat(here).startsWith("moskey: " + keys + " has the old key: "));
+            away ->
+                assertThat(away)
+                    .startsWith(
+                        "moskey: beta still has the old key; on that machine, run 'moskey join "),
+            here -> assertThat(here).startsWith("moskey: " + keys + " still has the old key; "));
     assertThat(node.asked().getLast().body()).isEqualTo("{\"force\":true}");
   }
 
@@ -404,7 +425,8 @@ class NodeToolsTest extends ToolTestBase {
     Path other = directory.resolve("other");
     Typist elsewhere = new Typist(directory).with("MOSEY_KEY_DIR", other.toString());
     assertThat(elsewhere.runs(List.of("moskey", "join", "--no-start", line)))
-        .isEqualTo(new Seen(0, "the key " + key.fingerprint() + " is in " + other + "\n", ""));
+        .isEqualTo(
+            new Seen(0, "saved cluster key " + key.fingerprint() + " in " + other + "\n", ""));
     assertThat(new KeyDirectory(other).read()).contains(key);
     assertThat(elsewhere.types("moskey show --token").out()).isEqualTo("secret\n");
     assertThat(elsewhere.without("MOSEY_TOKEN").types("moskey show --token").out())
@@ -416,11 +438,11 @@ class NodeToolsTest extends ToolTestBase {
             new Seen(
                 1,
                 "",
-                "moskey: there is another cluster's key in "
+                "moskey: a key for another cluster already exists in "
                     + other
                     + "\n"
-                    + "hint: --replace puts this one in its place; nodes with the other one must be"
-                    + " stopped\n"));
+                    + "hint: stop the nodes that use that key, then add --replace to overwrite"
+                    + " it\n"));
   }
 
   @Test

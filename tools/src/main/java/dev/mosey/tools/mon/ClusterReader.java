@@ -35,7 +35,7 @@ final class ClusterReader {
     Set<String> notes = new LinkedHashSet<>(processes.texts("notes"));
     notes.addAll(jobs.texts("notes"));
     more(notes, processes, PROCESSES_MOST, "processes");
-    more(notes, jobs, JOBS_MOST, "waiting jobs");
+    more(notes, jobs, JOBS_MOST, "pending jobs");
     return new ClusterAnswer(
             Instant.now(),
             status.text("node"),

@@ -49,12 +49,12 @@ final class Details {
   List<Screen.Line> node(String name, List<JsonValue> items, int chosen, int room) {
     JsonValue node = cluster.node(name);
     if (node == null) {
-      return List.of(field("node", name + " is not known any more"));
+      return List.of(field("node", name + " is no longer in the cluster"));
     }
     List<Screen.Line> lines = new ArrayList<>();
     String state = node.text("state", "-") + ", " + node.text("mode", "-");
     String away = node.text("away");
-    lines.add(field("state", state + (away == null ? "" : ", away for " + ago(away))));
+    lines.add(field("state", state + (away == null ? "" : ", unreachable for " + ago(away))));
     lines.add(field("address", node.text("address", "-") + "  " + node.text("http", "")));
     lines.add(
         field(
@@ -76,19 +76,19 @@ final class Details {
                     Units.hundredths(pressure.number("cpu")),
                     Units.hundredths(pressure.number("memory")),
                     Units.hundredths(pressure.number("io")))));
-    lines.add(field("known since", Units.elapsed(cluster.age(node, now))));
+    lines.add(field("last update", Units.elapsed(cluster.age(node, now)) + " ago"));
     if (node.has("closed")) {
-      lines.add(field("no guests", node.text("closed")));
+      lines.add(field("refuses guests", node.text("closed")));
     }
     if (node.has("left_out")) {
-      lines.add(field("left out", node.text("left_out")));
+      lines.add(field("excluded", node.text("left_out")));
     }
     String supervision = node.text("supervision", "native");
     if (!supervision.equals("native")) {
       lines.add(field("supervision", supervision));
     }
     if (node.has("moves_pay")) {
-      lines.add(field("moves", node.text("moves_pay")));
+      lines.add(field("migrations", node.text("moves_pay")));
     }
     lines.add(new Screen.Line(List.of()));
     int rest = Math.max(room - lines.size(), Math.min(room, LIST_LEAST));
@@ -101,8 +101,8 @@ final class Details {
       case ALL, LOAD, FROZEN, BOTH -> "load + frozen";
       case MEMORY -> "memory";
       case SWAP -> "swap";
-      case SLOTS -> "utilisation";
-      case USABLE -> "utilisability";
+      case SLOTS -> "slots in use";
+      case USABLE -> "usable time";
       case SPEED -> "speed";
     };
   }
@@ -113,7 +113,7 @@ final class Details {
     List<Screen.Line> lines = new ArrayList<>();
     List<JsonValue> moves = cluster.movesOf(id);
     if (process == null) {
-      lines.add(field("process", id + " is not there any more: mosq show " + id));
+      lines.add(field("process", id + " is no longer listed; run 'mosq show " + id + "'"));
     } else {
       fields(lines, process);
     }
@@ -130,7 +130,8 @@ final class Details {
     lines.add(field("state", job.states() + (reason == null ? "" : ": " + reason)));
     if (process.has("frozen")) {
       String by = process.text("frozen");
-      lines.add(field("frozen", by.equals("hand") ? "by hand" : "by its host, for " + by));
+      lines.add(
+          field("frozen", by.equals("hand") ? "manually" : "by its host (reason: " + by + ")"));
     }
     lines.add(field("name", process.text("name")));
     lines.add(field("command", job.command()));
@@ -138,7 +139,7 @@ final class Details {
         field("user", process.text("user", "-") + ", priority " + process.text("priority", "-")));
     lines.add(
         field(
-            "where",
+            "placement",
             "host %s, home %s, attempt %s"
                 .formatted(
                     process.text("host", "-"),
@@ -146,20 +147,20 @@ final class Details {
                     process.text("incarnation", "-"))));
     lines.add(
         field(
-            "wants",
+            "requested",
             process.get("resources").text("cores", "-") + " cores, memory " + job.memory()));
     lines.add(
         field(
-            "uses",
+            "usage",
             Units.elapsed(process.number("cpu_seconds"))
-                + " of processor, "
+                + " CPU time, memory "
                 + Units.size(process.number("rss_bytes") / 1048576)));
-    lines.add(field(job.ended() ? "ran for" : "runs for", Units.elapsed(job.ran(now))));
+    lines.add(field(job.ended() ? "ran for" : "running for", Units.elapsed(job.ran(now))));
     lines.add(field("submitted", ago(process.text("submitted")) + " ago"));
     lines.add(
         field(
-            "moves",
-            process.text("move", "-") + ", " + process.get("moves").items().size() + " so far"));
+            "migrations",
+            process.get("moves").items().size() + " (mode: " + process.text("move", "-") + ")"));
     lines.add(field("lease", job.lease()));
   }
 }

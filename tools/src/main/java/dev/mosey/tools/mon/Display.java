@@ -6,12 +6,12 @@ import java.util.List;
 enum Display {
   ALL("load, memory and slots"),
   LOAD("load"),
-  FROZEN("frozen"),
+  FROZEN("load of frozen processes"),
   BOTH("load + frozen"),
   MEMORY("memory in use"),
   SWAP("swap in use"),
   SLOTS("utilisation: slots in use"),
-  USABLE("utilisability: time not lost to lack of memory"),
+  USABLE("utilisability: usable time, not stalled on memory"),
   SPEED("speed");
 
   private static final List<List<Display>> GROUPS =

@@ -24,26 +24,26 @@ final class Drawing {
 
   private static final List<String> HELP =
       List.of(
-          "1 n  nodes    2 p  processes    3 w  waiting    4 v  moves    5  ended",
-          "Tab  the next list   Enter  into a node or process           Esc  back",
-          "Up Down PageUp PageDown Home End  (or k j)  choose a row; scroll text",
-          "/  show only what contains a text        g  go to a row by its name",
-          "o  order: load, CPU, memory ...          O  the other way round",
+          "1 n  nodes   2 p  processes   3 w  pending   4 v  migrations   5  finished",
+          "Tab  next list    Enter  open the selected node or process    Esc  back",
+          "Up Down PageUp PageDown Home End  (or k j)  select a row or scroll",
+          "/  filter rows by text                   g  go to a row by name",
+          "o  sort by load, CPU, memory ...         O  reverse the sort order",
           "",
-          "a  load, memory and slots together",
-          "l  load + frozen; again: load; again: frozen",
-          "m  memory in use; again: swap",
-          "u  utilisation (slots in use); again: utilisability",
-          "s  speed, 1.00 is the standard core",
-          "z  split: one more panel of bars, and l m u s a change it; e  close it",
-          "d  hide or show nodes that do not answer",
+          "a  show load, memory and slots together",
+          "l  show load + frozen processes; press again for load, then for frozen",
+          "m  show memory in use; press again for swap",
+          "u  show slots in use; press again for usable time (not stalled on memory)",
+          "s  show CPU speed (1.00 = the standard core)",
+          "z  add a panel of bars (l m u s a change the last panel)    e  close it",
+          "d  hide or show unreachable nodes",
           "",
-          "On a process:  M  migrate   F  freeze   C  continue",
-          "On a node:     E  expel     B  block    N  noblock",
-          "Each asks first, and only y does it.",
+          "On a process:  M  migrate   F  freeze (suspend)   C  continue (resume)",
+          "On a node:     E  expel its processes   B  block new work   N  unblock",
+          "Each action asks for confirmation; press y to proceed.",
           "",
-          "RUN  running/slots    AGE  how old what is known of the node is",
-          "h  this help   Ctrl-L  paint anew   Ctrl-Z  stop for now   q  quit");
+          "RUN  running processes/slots    AGE  time since the node's last report",
+          "h  this help   Ctrl-L  redraw   Ctrl-Z  suspend mon   q  quit");
 
   private final ClusterAnswer cluster;
   private final View view;
@@ -136,7 +136,9 @@ final class Drawing {
     }
     title.append(cluster.waiting()).append(" waiting");
     String asked =
-        cluster.at() == null ? "asking " : cluster.node() + " " + Units.elapsed(age()) + " ago ";
+        cluster.at() == null
+            ? "connecting "
+            : cluster.node() + " " + Units.elapsed(age()) + " ago ";
     Screen.Line first =
         new Screen.Writer(width).put(title.toString()).right(asked, Style.PLAIN).all(Style.HEAD);
     String about = about();
@@ -184,9 +186,9 @@ final class Drawing {
     return switch (view.top().page()) {
       case NODES -> panel(0).legend();
       case PROCESSES -> "all processes";
-      case QUEUE -> cluster.why() == null ? "what waits" : Table.printable(cluster.why());
-      case ENDED -> "what has ended, the newest first";
-      case MOVES -> "moves, the newest first";
+      case QUEUE -> cluster.why() == null ? "pending jobs" : Table.printable(cluster.why());
+      case ENDED -> "finished jobs, newest first";
+      case MOVES -> "migrations, newest first";
       case NODE, PROCESS -> view.top().subject();
       case HELP -> "keys";
     };
@@ -201,10 +203,10 @@ final class Drawing {
     }
     String keys =
         switch (view.top().page()) {
-          case NODES -> "Enter node  l m u s a bars  / o g find  E expel  B block  Tab";
-          case PROCESSES, NODE -> "Enter process  M migrate  F freeze  C continue  / o find";
+          case NODES -> "Enter open  l m u s bars  / filter  E expel  B block  Tab next";
+          case PROCESSES, NODE -> "Enter open  M migrate  F freeze  C continue  / filter  o sort";
           case PROCESS -> "M migrate  F freeze  C continue  Esc back";
-          case QUEUE, MOVES, ENDED -> "Enter process  Tab next list";
+          case QUEUE, MOVES, ENDED -> "Enter open  Tab next list";
           case HELP -> "Esc back";
         };
     return List.of(new Screen.Writer(width).put(" " + keys + "  h help  q quit").done());

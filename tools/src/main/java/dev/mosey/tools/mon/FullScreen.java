@@ -109,8 +109,8 @@ final class FullScreen {
       return 0;
     } catch (IOException | IllegalStateException unusable) {
       throw Failure.refused(
-          "this terminal can't be used: " + unusable.getMessage(),
-          "mon --once prints one screen; the full one needs stty");
+          "cannot use this terminal: " + unusable.getMessage(),
+          "check that stty is installed, or run 'mon --once' to print a single snapshot");
     }
   }
 
@@ -187,7 +187,7 @@ final class FullScreen {
   /** Stopped, the terminal is the shell's: as it was before this began. */
   private void suspend() {
     if (!JobControl.hasShell()) {
-      view = view.saying("there is no shell to come back to: it is not stopped");
+      view = view.saying("cannot suspend mon: no shell to return to");
       return;
     }
     output.lock();
@@ -306,7 +306,7 @@ final class FullScreen {
     try (Client own = client()) {
       said = Acts.carryOut(own, action);
     } catch (RuntimeException fault) {
-      said = "a fault of the tool itself: " + fault;
+      said = "internal error in mon: " + fault;
     }
     String line = said;
     events.add(() -> view = view.saying(line));
@@ -344,7 +344,7 @@ final class FullScreen {
         } catch (Failure refused) {
           failure = refused.getMessage();
         } catch (RuntimeException fault) {
-          failure = "a fault of the tool itself: " + fault;
+          failure = "internal error in mon: " + fault;
         }
         ClusterAnswer seen = news;
         String wrong = failure;

@@ -16,16 +16,17 @@ import java.util.Map;
 /** {@code mon}: the full-screen monitor. */
 public final class Mon {
   private static final Option ONCE =
-      Option.flag("--once", "Prints one screen and ends; all nodes are on it.");
+      Option.flag("--once", "Print a single snapshot that includes all nodes, and exit.");
   private static final Option WEB =
-      Option.flag("--web", "Prints the link that lets a browser see the node's live page.");
+      Option.flag("--web", "Print a link to the node's live web page, with the access token.");
   private static final Option EVERY =
-      Option.value("--every", "D", "How often to ask the node, 0.5s to 1h (default: 2s).");
-  private static final Option LOAD = Option.flag("-l, --load", "Begins with load and frozen.");
-  private static final Option MEMORY = Option.flag("-m, --memory", "Begins with memory.");
-  private static final Option SPEED = Option.flag("-s, --speed", "Begins with speed.");
+      Option.value("--every", "D", "Refresh at this interval, 0.5s to 1h (default: 2s).");
+  private static final Option LOAD =
+      Option.flag("-l, --load", "Start with the load view, including frozen processes.");
+  private static final Option MEMORY = Option.flag("-m, --memory", "Start with the memory view.");
+  private static final Option SPEED = Option.flag("-s, --speed", "Start with the CPU speed view.");
   private static final Option SLOTS =
-      Option.flag("-u, --utilisation", "Begins with utilisation: the slots in use.");
+      Option.flag("-u, --utilisation", "Start with the utilisation view (slots in use).");
 
   private static final Map<Option, Display> BEGINNINGS = new LinkedHashMap<>();
 
@@ -44,38 +45,41 @@ public final class Mon {
   private Mon() {}
 
   public static Command<Run> command() {
-    return Run.command("mon", "A full-screen monitor of the whole cluster")
+    return Run.command("mon", "Monitor the cluster in a full-screen view")
         .alias("mosmon")
         .details(
-            "Shows each node with bars of load, memory and slots, below them what runs, what waits"
-                + " and what moved. # is in use; ~ is what the frozen would add to the load, where"
-                + " they stand still or, packed, at their home. AGE is how old what is known of a"
-                + " node is.",
-            "Keys: l load + frozen, m memory, u utilisation, s speed, a all; the same letter again"
-                + " shows its variants. z splits the screen: up to three panels of bars, the last"
-                + " of which the letters change; e closes it. 1 nodes, 2 processes, 3 waiting, 4"
-                + " moves, 5 ended, Tab the next of them;"
-                + " arrows and PageUp, PageDown choose a row or scroll"
-                + " text, Enter goes into a row, Esc back. / shows only what contains a text, Esc"
-                + " all again; g goes to a row by its name; o puts nodes in the order of load,"
-                + " memory, running, speed or age, and processes of CPU, memory, time, moves or"
-                + " host, O turns it round. d hides nodes that do not answer. h help, Ctrl-Z stop"
-                + " for now, q quit.",
-            "Moves and what begins and ends are seen as they happen, figures every 2 s. In a UTF-8"
-                + " locale bars are of blocks, in others of # and ~; NO_COLOR is obeyed, and"
-                + " nothing is said by colour alone.",
-            "M migrates a process, F freezes it, C lets it go on; E expels what is foreign from a"
-                + " node, B blocks it, N lets guests in again. Each asks first.",
-            "utilisation is the share of a node's slots in use; utilisability, as in MOSIX, the"
-                + " share of time that lack of memory leaves it.",
-            "Where the node that it asks is gone it says so and goes on over another one of the"
-                + " cluster; where none answers it keeps the last picture with its age, and goes on"
-                + " asking. With -o json it prints one value"
-                + " with nodes, processes, jobs (what waits), moves, ended and notes, and ends.",
-            "From MOSIX: for -d there is the key d, for -L the key l again. -t is not needed, as"
-                + " totals are in the first line; nor are -w, -v and -V, as nodes are rows with"
-                + " names. The key C is g here, and w is z. For f: setcl tells which clusters take"
-                + " part.")
+            "Shows bars for the load, memory and slots of each node, followed by running processes,"
+                + " pending jobs and recent migrations. In a bar, # is the part in use and ~ is the"
+                + " load that frozen processes would add. A frozen process counts on the node where"
+                + " it is suspended or, if it was checkpointed, on its home node. AGE is the time"
+                + " since the node's last report.",
+            "Keys for the bars: l shows load + frozen, m memory, u utilisation, s speed and a all;"
+                + " press the same key again for related views. z adds a panel of bars (up to"
+                + " three) and e closes it; the view keys change the last panel.",
+            "Keys for lists: 1 shows nodes, 2 processes, 3 pending jobs, 4 migrations and 5"
+                + " finished jobs; Tab goes to the next list. The arrow keys, PageUp and PageDown"
+                + " select a row or scroll. Enter opens a row and Esc goes back. / filters rows by"
+                + " text and Esc clears the filter. g goes to a row by name. o sorts nodes by load,"
+                + " memory, running processes, speed or age, and processes by CPU, memory, time,"
+                + " migrations or host; O reverses the order. d hides unreachable nodes. h shows"
+                + " help, Ctrl-Z suspends mon and q quits.",
+            "Migrations and job starts and exits appear as they happen; other figures refresh every"
+                + " 2s by default. Bars use block characters in a UTF-8 locale, and # and ~"
+                + " otherwise. NO_COLOR is respected, and no information is shown by colour alone.",
+            "On a process, M migrates it, F freezes it and C resumes it. On a node, E migrates its"
+                + " processes away (expel), B blocks new work and N unblocks it. Each action asks"
+                + " for confirmation.",
+            "Utilisation is the share of a node's slots in use. Utilisability (the MOSIX term for"
+                + " usable time) is the share of time in which the node is not stalled waiting for"
+                + " memory.",
+            "If the connected node becomes unreachable, mon reports this and switches to another"
+                + " node. If no node is reachable, mon shows the last data with its age and keeps"
+                + " retrying. With -o json, mon prints one object with the fields nodes, processes,"
+                + " jobs (pending jobs), moves, ended and notes, and exits.",
+            "For MOSIX users: instead of -d, press d; instead of -L, press l again. -t is not"
+                + " needed because totals are on the first line, and -w, -v and -V are not needed"
+                + " because each node is a named row. MOSIX's key C is g here, and w is z. Instead"
+                + " of the key f, run 'setcl' to list the clusters.")
         .options(ONCE, WEB, EVERY, LOAD, MEMORY, SPEED, SLOTS)
         .examples("mon", "mon -m", "mon --once", "mon --json | jq '.nodes[].load'", "mon --web")
         .does(Mon::run);
@@ -86,7 +90,8 @@ public final class Mon {
     Display display = display(run);
     if (run.in().has(WEB)) {
       if (run.in().has(ONCE)) {
-        throw Failure.usage("--once and --web print two things", "choose one of them");
+        throw Failure.usage(
+            "--once and --web cannot be used together", "remove one of the two options");
       }
       return web(run);
     }
@@ -104,12 +109,16 @@ public final class Mon {
     Caller.Terminal terminal = run.caller().terminal();
     String type = run.caller().variable("TERM");
     if (!terminal.in() || !terminal.out()) {
-      throw Failure.refused("this is no terminal", "mon --once prints one screen");
+      throw Failure.refused(
+          "the full-screen view needs a terminal on stdin and stdout",
+          "run 'mon --once' to print a single snapshot");
     }
     if (type == null || type.equals("dumb")) {
       throw Failure.refused(
-          "this terminal (TERM=" + (type == null ? "" : type) + ") can't show a full screen",
-          "mon --once prints one screen");
+          "this terminal (TERM="
+              + (type == null ? "" : type)
+              + ") does not support the full-screen view",
+          "run 'mon --once' to print a single snapshot");
     }
     return FullScreen.show(run, View.first(display), every);
   }
@@ -118,7 +127,7 @@ public final class Mon {
     String typed = run.in().text(EVERY);
     double every = typed == null ? EVERY_DEFAULT : Units.seconds("--every", typed);
     if (every < EVERY_LEAST || every > EVERY_MOST) {
-      throw Failure.usage("--every must be 0.5s to 1h, was '" + typed + "'", null);
+      throw Failure.usage("invalid value '" + typed + "' for --every: expected 0.5s to 1h", null);
     }
     return every;
   }
@@ -130,8 +139,8 @@ public final class Mon {
       if (run.in().has(each.getKey())) {
         if (given != null) {
           throw Failure.usage(
-              given.name() + " and " + each.getKey().name() + " are two beginnings",
-              "choose one: l, m, u and s change it there");
+              given.name() + " and " + each.getKey().name() + " cannot be used together",
+              "choose one starting view, then press l, m, u or s in mon to switch");
         }
         given = each.getKey();
         display = each.getValue();

@@ -73,15 +73,13 @@ final class MonitorKeys {
     return switch (key) {
       case "/" ->
           page.isText()
-              ? view.saying("there is nothing to choose from on this page")
+              ? view.saying("this page has no rows to search")
               : view.with(Prompt.filter(view.top().filter()));
       case "g" ->
-          page.isText()
-              ? view.saying("there is nothing to choose from on this page")
-              : view.with(Prompt.row());
+          page.isText() ? view.saying("this page has no rows to search") : view.with(Prompt.row());
       case "o", "O" ->
           Order.of(page).isEmpty()
-              ? view.saying("this page has one order only")
+              ? view.saying("this page cannot be sorted")
               : view.with(key.equals("o") ? look.nextOrder(page) : look.turned());
       case "d" -> view.with(look.withAway(!look.away()));
       case "z" -> split(view, height);
@@ -91,11 +89,11 @@ final class MonitorKeys {
 
   private static View split(View view, int height) {
     if (view.top().page() != Page.NODES) {
-      return view.saying("the list of nodes can be split: key 1");
+      return view.saying("only the node list can be split; press 1 to open it");
     }
     Look more = view.look().split();
     if (more == null || more.panels().size() > Drawing.panels(height)) {
-      return view.saying("there is no room for another panel: e closes one");
+      return view.saying("cannot fit another panel; press e to close one");
     }
     return view.with(more);
   }
@@ -157,7 +155,9 @@ final class MonitorKeys {
     String subject = ofNode ? node(view, cluster) : process(view, cluster);
     if (subject == null) {
       return view.saying(
-          ofNode ? "choose a node first: key 1" : "choose a process first: key 2, or Enter");
+          ofNode
+              ? "select a node first: press 1 for the node list"
+              : "select a process first: press 2 for the process list, or Enter on a node");
     }
     return switch (key) {
       case "M" -> view.with(Prompt.target(new Action("migrate", subject, "")));

@@ -40,7 +40,7 @@ final class NodeRows {
   /** What the bars are of, and what fills them. */
   String legend() {
     return switch (display) {
-      case ALL -> "load (+ ~ frozen) from 0 to " + Units.tenths(scale) + ", memory, slots";
+      case ALL -> "load (~ = frozen) from 0 to " + Units.tenths(scale) + ", memory, slots";
       case LOAD, FROZEN, BOTH, SPEED -> display.title() + " from 0 to " + Units.tenths(scale);
       case MEMORY, SWAP, SLOTS, USABLE -> display.title();
     };
@@ -101,7 +101,7 @@ final class NodeRows {
     if (!up) {
       String since = node.text("away");
       String ago = since == null ? "" : " for " + Units.elapsed(Units.since(since, now));
-      return line.put("does not answer" + ago, Style.BAD).done();
+      return line.put("unreachable" + ago, Style.BAD).done();
     }
     List<Integer> bars = bars();
     Bars.draw(line, display, cluster, node, scale, bars.getFirst());

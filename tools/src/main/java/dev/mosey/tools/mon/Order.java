@@ -15,7 +15,7 @@ enum Order {
   CPU("CPU"),
   MEMORY("memory"),
   TIME("time"),
-  MOVES("moves"),
+  MOVES("migrations"),
   HOST("host"),
   LOAD("load"),
   IN_USE("memory in use"),

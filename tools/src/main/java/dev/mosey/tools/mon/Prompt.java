@@ -51,9 +51,14 @@ record Prompt(Asks asks, Action action, String typed) {
   String line() {
     return switch (asks) {
       case CONSENT -> action.question();
-      case TARGET -> "migrate " + action.subject() + " to (node, home or out): " + typed + "_";
-      case FILTER -> "show what contains: " + typed + "_  (Enter keeps it, Esc shows all)";
-      case ROW -> "go to: " + typed + "_  (Enter)";
+      case TARGET ->
+          "migrate "
+              + action.subject()
+              + " to (node name, 'home', or 'out' for the best other node): "
+              + typed
+              + "_";
+      case FILTER -> "filter: " + typed + "_  (Enter to apply, Esc to clear)";
+      case ROW -> "go to: " + typed + "_  (Enter to finish)";
     };
   }
 }

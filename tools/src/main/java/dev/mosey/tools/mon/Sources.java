@@ -45,7 +45,7 @@ final class Sources implements AutoCloseable {
     }
     String before = last.node();
     if (before != null && !before.equals(read.node())) {
-      change = before + " does not answer any more: asking " + read.node();
+      change = before + " is unreachable; switched to " + read.node();
     }
     last = read;
     return read;

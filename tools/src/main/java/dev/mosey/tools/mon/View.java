@@ -100,8 +100,19 @@ record View(List<Frame> frames, Look look, Prompt prompt, String message) {
   record Action(String verb, String subject, String target) {
     /** What the user is asked. */
     String question() {
-      boolean goes = verb.equals("migrate");
-      return verb + " " + subject + (goes ? " to " + target : "") + "? [y/n]";
+      String action =
+          switch (verb) {
+            case "migrate" ->
+                "migrate "
+                    + subject
+                    + " to "
+                    + (target.equals("out") ? "the best other node" : target);
+            case "continue" -> "resume " + subject;
+            case "expel" -> "migrate all processes off " + subject;
+            case "noblock" -> "unblock " + subject;
+            default -> verb + " " + subject;
+          };
+      return action + "? [y/n]";
     }
   }
 

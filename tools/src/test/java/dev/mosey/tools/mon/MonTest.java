@@ -96,14 +96,16 @@ class MonTest {
     Seen piped = typist().types("mon");
     assertThat(piped.status()).isEqualTo(1);
     assertThat(piped.err())
-        .isEqualTo("mon: this is no terminal\nhint: mon --once prints one screen\n");
+        .isEqualTo(
+            "mon: the full-screen view needs a terminal on stdin and stdout\n"
+                + "hint: run 'mon --once' to print a single snapshot\n");
     Seen dumb = typist().onTerminal().with("TERM", "dumb").types("mon");
     assertThat(dumb.status()).isEqualTo(1);
     assertThat(dumb.err())
         .isEqualTo(
             """
-            mon: this terminal (TERM=dumb) can't show a full screen
-            hint: mon --once prints one screen
+            mon: this terminal (TERM=dumb) does not support the full-screen view
+            hint: run 'mon --once' to print a single snapshot
             """);
     assertThat(node.asked()).isEmpty();
   }

@@ -124,7 +124,7 @@ class MonitorKeysTest {
     assertThat(after("2,/,b,e,t,a,enter").rows(cluster)).containsExactly("alpha.1", "alpha.3.7");
     assertThat(press(cluster, "2,/,7,enter,F,y").action().subject()).isEqualTo("alpha.3.7");
     assertThat(after("/,z,z,z").rows(cluster)).isEmpty();
-    assertThat(after("h,/").message()).startsWith("there is nothing to choose from");
+    assertThat(after("h,/").message()).startsWith("this page has no rows to search");
     assertThat(after("/,q").prompt().typed()).isEqualTo("q");
   }
 
@@ -150,7 +150,7 @@ class MonitorKeysTest {
         .containsExactly("alpha.2", "alpha.1", "alpha.3.7");
     assertThat(after("2,o,o,o,o").rows(cluster)).startsWith("alpha.1");
     assertThat(after("2,o,o,1,2").look().processes()).isEqualTo(Order.MEMORY);
-    assertThat(after("3,o").message()).isEqualTo("this page has one order only");
+    assertThat(after("3,o").message()).isEqualTo("this page cannot be sorted");
   }
 
   @Test
@@ -164,11 +164,12 @@ class MonitorKeysTest {
     assertThat(after("z").look().panels()).containsExactly(Display.ALL, Display.BOTH);
     assertThat(after("z,m").look().panels()).containsExactly(Display.ALL, Display.MEMORY);
     assertThat(after("z,z").look().panels()).hasSize(3);
-    assertThat(after("z,z,z").message()).startsWith("there is no room for another panel");
+    assertThat(after("z,z,z").message()).startsWith("cannot fit another panel");
     assertThat(after("z,e,e").look().panels()).containsExactly(Display.ALL);
     View small = MonitorKeys.press(View.first(Display.ALL), "z", cluster, 12).view();
     assertThat(small.look().panels()).hasSize(1);
-    assertThat(after("2,z").message()).isEqualTo("the list of nodes can be split: key 1");
+    assertThat(after("2,z").message())
+        .isEqualTo("only the node list can be split; press 1 to open it");
   }
 
   @Test
@@ -215,10 +216,12 @@ class MonitorKeysTest {
   @Test
   void migratingAsksWhereToAndThenWhether() {
     View asks = after("2,M,b,e,x,backspace,t,a,!,B");
-    assertThat(asks.prompt().line()).isEqualTo("migrate alpha.1 to (node, home or out): beta_");
+    assertThat(asks.prompt().line())
+        .isEqualTo(
+            "migrate alpha.1 to (node name, 'home', or 'out' for the best other node): beta_");
     assertThat(after("2,M,enter").prompt().asks()).isEqualTo(Prompt.Asks.TARGET);
     View sure = after("2,M,o,u,t,enter");
-    assertThat(sure.prompt().line()).isEqualTo("migrate alpha.1 to out? [y/n]");
+    assertThat(sure.prompt().line()).isEqualTo("migrate alpha.1 to the best other node? [y/n]");
     assertThat(press(cluster, "2,M,o,u,t,enter,y").action())
         .isEqualTo(new Action("migrate", "alpha.1", "out"));
     assertThat(after("2,M,o,escape").message()).isEqualTo("nothing was done");
@@ -226,8 +229,8 @@ class MonitorKeysTest {
 
   @Test
   void whatNeedsARowSaysSoWithoutOne() {
-    assertThat(after("M").message()).startsWith("choose a process first");
-    assertThat(after("2,E").message()).startsWith("choose a node first");
+    assertThat(after("M").message()).startsWith("select a process first");
+    assertThat(after("2,E").message()).startsWith("select a node first");
     assertThat(after("2,E,down").message()).isNull();
     Step nothing = press(ClusterAnswer.UNKNOWN, "down,enter,E");
     assertThat(nothing.view().prompt()).isNull();

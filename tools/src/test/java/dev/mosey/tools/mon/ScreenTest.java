@@ -78,10 +78,10 @@ class ScreenTest {
   void whatIsGoneIsSaidOnItsPage() {
     View process = FIRST.into(new Frame(Page.PROCESS, "alpha.99", null, 0));
     assertThat(draw(MonSamples.three(), process, 80, 24).text())
-        .contains("alpha.99 is not there any more: mosq show alpha.99");
+        .contains("alpha.99 is no longer listed; run 'mosq show alpha.99'");
     View node = FIRST.into(new Frame(Page.NODE, "delta", null, 0));
     assertThat(draw(MonSamples.three(), node, 80, 24).text())
-        .contains("delta is not known any more");
+        .contains("delta is no longer in the cluster");
   }
 
   @Test
@@ -104,7 +104,8 @@ class ScreenTest {
   @Test
   void theBottomLineAsksAndTells() {
     View asks = FIRST.with(Prompt.consent(new Action("expel", "beta", null)));
-    assertThat(draw(MonSamples.three(), asks, 80, 24).text()).endsWith("\n expel beta? [y/n]\n");
+    assertThat(draw(MonSamples.three(), asks, 80, 24).text())
+        .endsWith("\n migrate all processes off beta? [y/n]\n");
     View told = FIRST.saying("beta gave 2 processes away");
     assertThat(draw(MonSamples.three(), told, 80, 24).text())
         .endsWith("\n beta gave 2 processes away\n");
@@ -160,7 +161,7 @@ class ScreenTest {
     View none = FIRST.with(FIRST.top().filtered("delta")).with(Prompt.filter("delta"));
     assertThat(draw(MonSamples.three(), none, 80, 24).text())
         .contains("memory, slots                  /delta: 0 of 3\n")
-        .contains("show what contains: delta_");
+        .contains("filter: delta_");
     Screen noted = Drawing.screen(MonSamples.three(), none, "x".repeat(90), MonSamples.NOW, 80, 24);
     assertThat(noted.lines().get(1).text()).endsWith("xx  /delta: 0 of 3");
   }

@@ -46,7 +46,8 @@ record CheckpointFile(String name, String id) {
         String why =
             failed instanceof NoSuchFileException ? "no such directory" : FileTrouble.why(failed);
         throw Failure.refused(
-            "'" + name + "' can't be written: " + why, "give -C a name in a directory of yours");
+            "cannot write '" + name + "': " + why,
+            "give -C a path in a directory that you can write to");
       }
     }
   }
@@ -73,7 +74,7 @@ record CheckpointFile(String name, String id) {
       Matcher id = ID.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
       return id.find() ? new CheckpointFile(name, id.group(1)) : null;
     } catch (IOException failed) {
-      throw Failure.refused("'" + name + "' can't be read: " + FileTrouble.why(failed), null);
+      throw Failure.refused("cannot read '" + name + "': " + FileTrouble.why(failed), null);
     }
   }
 }

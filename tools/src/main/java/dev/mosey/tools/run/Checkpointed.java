@@ -58,19 +58,20 @@ final class Checkpointed {
   private String obstacle() {
     for (Option other : List.of(LINES, ATTACH, BESIDE)) {
       if (run.in().has(other)) {
-        return "no checkpoints are taken with " + other.name();
+        return "checkpoints are not supported with " + other.name();
       }
     }
     if ("never".equals(run.in().text(MOVE))) {
-      return "no checkpoints are taken with --move never";
+      return "checkpoints are not supported with --move never";
     }
     if (isInputAStream()) {
-      return "a pipe can't be read again after a loss; give it a file, or </dev/null";
+      return "stdin is a pipe, which cannot be replayed after a node failure; redirect stdin from a"
+                 + " file or /dev/null";
     }
     if (isInputAFile() && input().length() > INPUT_MEGABYTES_MOST << 20) {
-      return "at most "
+      return "stdin is larger than the limit of "
           + INPUT_MEGABYTES_MOST
-          + " MiB of standard input are kept; let the program open the file";
+          + " MiB; have the program open the file itself";
     }
     List<JsonValue> nodes = run.client().ask(Request.get("/nodes")).json().get("items").items();
     List<String> on = new Wish(run, false).on();
@@ -78,7 +79,9 @@ final class Checkpointed {
         nodes.stream()
             .filter(node -> on.isEmpty() || on.contains(node.text("name")))
             .anyMatch(node -> node.texts("labels").contains(Resources.MOVES_ANY));
-    return canPack ? null : "no node where it may run can pack a program; features says why";
+    return canPack
+        ? null
+        : "no eligible node can checkpoint programs; run 'features NODE' to see why";
   }
 
   private File input() {
@@ -158,8 +161,14 @@ final class Checkpointed {
         BY_SIGNAL + signal,
         "interrupted",
         file.id()
-            + (stands ? " stands at a checkpoint" : " could not be packed, and is left as it is"),
-        "mosrun -R " + file.name() + " goes on; mosq cancel " + file.id() + " ends it");
+            + (stands
+                ? " was checkpointed and stopped"
+                : " could not be checkpointed and was not stopped"),
+        "run 'mosrun -R "
+            + file.name()
+            + "' to resume the job, or 'mosq cancel "
+            + file.id()
+            + "' to cancel it");
   }
 
   /** The first signal is acted on between two requests; the second ends this process at once. */

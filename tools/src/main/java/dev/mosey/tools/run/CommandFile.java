@@ -78,13 +78,15 @@ final class CommandFile {
   private List<String> lines() {
     try {
       return new GivenFile(run.caller(), file.toString())
-          .lines("one command a line, as for sh").stream()
+          .lines("give a text file with one shell command per line").stream()
               .filter(line -> !line.isBlank() && !line.strip().startsWith("#"))
               .toList();
     } catch (Failure unreadable) {
       throw Failure.usage(
           unreadable.getMessage(),
-          unreadable.hint() == null ? "one command a line, as for sh" : unreadable.hint());
+          unreadable.hint() == null
+              ? "give a text file with one shell command per line"
+              : unreadable.hint());
     }
   }
 
@@ -94,7 +96,9 @@ final class CommandFile {
           ? new PrintStream(PrintStream.nullOutputStream(), false, StandardCharsets.UTF_8)
           : new PrintStream(Files.newOutputStream(failures), false, StandardCharsets.UTF_8);
     } catch (IOException refused) {
-      throw Failure.usage(failures + " can't be written", "after the comma: a file for what fails");
+      throw Failure.usage(
+          "cannot write '" + failures + "'",
+          "after the comma, give a writable file for the failed commands");
     }
   }
 

@@ -44,69 +44,76 @@ public final class Mosrun {
 
   /** The model of {@code mosrun}. */
   public static Command<Run> command() {
-    return model("mosrun", "Run a program on the best node as if it ran here")
+    return model("mosrun", "Run a program on the best node as if it were local")
         .details(
-            "The program gets your standard input, environment, umask, soft limits and directory;"
-                + " its standard output and standard error are yours, apart and as it writes them;"
-                + " its exit status is mosrun's. INT, TERM, HUP, TSTP, CONT and WINCH are passed"
-                + " on. It starts at once, whatever the load; -q waits for a turn. Where no node"
-                + " can take it it waits too, and says why.",
-            "When mosrun is killed the program is hung up on some 10 seconds later, unless --detach"
-                + " was given. What it writes is passed through and not kept, so that mosq logs has"
-                + " it only with --keep. mosq submit runs what is to move, or to begin again when"
-                + " its host is lost; here it has failed then, and is never begun twice. A program"
-                + " whose output nobody reads stands still after 4 MiB. When the node that mosrun"
-                + " talks to is lost it goes on over another.",
-            "Where standard input and output are a terminal the program has one too: mosrun vi and"
-                + " mosrun top work, and keys like Ctrl-C are the program's. Ctrl-Z stops it where"
-                + " it is and gives you your shell back; fg and bg let it go on. What only reads or"
-                + " only writes a terminal gets pipes, as does -c.",
-            "mosrun -c with one word runs it as sh -c would, so that it can stand in for a shell:"
-                + " make SHELL=mosrun runs each line of a makefile where there is room. A line that"
-                + " runs another make stays where it is, that -j may count for both.",
-            "For a program on another machine it reads its standard input as ssh does, also what"
-                + " the program leaves unread: in a loop over lines give it --no-stdin, or"
-                + " </dev/null.",
-            "With -A or -C the program outlives its host: it is a job that moves live and waits for"
-                + " its turn, and mosrun shows what it writes. It has no terminal, and reads only a"
-                + " file that is your standard input. A signal cancels it; with -C it stops it at a"
-                + " checkpoint instead, and mosrun -R FILE goes on and shows all of its output.",
-            "mosrun -S8 FILE,FAILED runs each line of the file as sh -c would, eight at a time,"
-                + " without input; the lines that failed go to FAILED.",
-            "A mosrun that runs inside of another keeps its -J, -L and -m, unless it is given"
-                + " its own; native runs a program where it is, without them. Exit status 125 is"
-                + " Mosey's own, 126 a program that can't be executed, 127 one that no node has.")
+            "The program inherits your stdin, environment, umask, soft limits and working"
+                + " directory. Its stdout and stderr are streamed to yours separately, and mosrun"
+                + " exits with its exit status. The signals INT, TERM, HUP, TSTP, CONT and WINCH"
+                + " are forwarded. The program starts immediately regardless of load, unless -q"
+                + " queues it. If no node can accept it, mosrun waits and prints the reason.",
+            "If mosrun is killed, the program receives SIGHUP about 10 seconds later, unless you"
+                + " gave --detach. Output is not stored, so 'mosq logs' shows it only with --keep."
+                + " If its output is not being read, the program blocks after 4 MiB. If the node"
+                + " that mosrun is connected to fails, mosrun reconnects through another. If the"
+                + " node running the program fails, the job fails and is never restarted; use 'mosq"
+                + " submit' for jobs that should restart or migrate.",
+            "If stdin and stdout are both a terminal, the program gets a terminal too: 'mosrun vi'"
+                + " and 'mosrun top' work, and keys such as Ctrl-C go to the program. Ctrl-Z"
+                + " suspends the program and returns you to your shell; fg and bg resume it. If"
+                + " only one of the two is a terminal, or with -c, the program gets pipes.",
+            "With -c and a single argument, mosrun runs that argument as 'sh -c' would, so it can"
+                + " replace a shell: 'make SHELL=mosrun' runs each recipe line on a node with free"
+                + " capacity. A line that calls make recursively runs locally, so that both makes"
+                + " share the -j limit.",
+            "When the program runs on another machine, mosrun consumes stdin as ssh does, including"
+                + " input that the program never reads. In a loop that reads lines, use --no-stdin"
+                + " or redirect stdin from /dev/null.",
+            "With -A or -C, the program survives the failure of its node: it is queued as a job"
+                + " with live migration and checkpoints, and mosrun follows its output. The program"
+                + " has no terminal, and can read stdin only if that is a file. A signal cancels"
+                + " the job. With -C, a signal checkpoints and stops the job instead; 'mosrun -R"
+                + " FILE' resumes it and prints all of its output.",
+            "'mosrun -S8 FILE,FAILED' runs each line of FILE as 'sh -c' would, eight at a time and"
+                + " without stdin, and writes the lines that failed to FAILED.",
+            "A nested mosrun inherits -J, -L and -m from the outer one unless you override them."
+                + " Use 'native' to run a program locally without these options. Exit status 125"
+                + " means an error in Mosey itself, 126 that the program cannot be executed, and"
+                + " 127 that it was not found on any node.")
         .does(run -> run(run, false));
   }
 
   /** The model of {@code mosenv}. */
   public static Command<Run> withEnvironment() {
-    return model("mosenv", "Run a program as mosrun does: the environment is always kept whole")
+    return model("mosenv", "Run a program like mosrun (MOSIX alias)")
         .details(
-            "MOSIX's mosrun was set-uid and lost variables like LD_LIBRARY_PATH, which mosenv"
-                + " kept. Here mosrun keeps them too, and the two are the same.")
+            "In MOSIX, mosrun was setuid and lost variables such as LD_LIBRARY_PATH, which mosenv"
+                + " preserved. Mosey's mosrun preserves the whole environment, so the two commands"
+                + " are identical.")
         .does(run -> run(run, false));
   }
 
   /** The model of {@code mosqueue}. */
   public static Command<Run> queued() {
-    return model("mosqueue", "Run a program as mosrun -q does: when it is its turn")
-        .details("It waits in the queue until there is room; mosq lists it and can reorder it.")
+    return model("mosqueue", "Queue a program and run it like 'mosrun -q'")
+        .details(
+            "The program waits in the queue until a node has free capacity. Use mosq to list or"
+                + " reorder the queue.")
         .does(run -> run(run, true));
   }
 
   private static Command<Run> model(String name, String summary) {
     return Run.command(name, summary)
         .operands(
-            Operand.any("COMMAND", Values.COMMAND, "The program and its arguments, as they are."))
+            Operand.any(
+                "COMMAND", Values.COMMAND, "Program to run and its arguments, passed unchanged."))
         .options(RunOptions.all())
         .takesCommandLine()
         .exits(
-            "0-255:the program's; 128+N when signal N ended it; with -S how many failed, at most"
-                + " 255",
-            "125:Mosey could not run it, or lost it",
-            "126:it can't be executed",
-            "127:no node has it")
+            "0-255:the program's exit status, or 128+N if it was killed by signal N; with -S, the"
+                + " number of failed commands (at most 255)",
+            "125:Mosey could not run the program, or lost contact with it",
+            "126:the program cannot be executed",
+            "127:the program was not found on any node")
         .examples(
             name + " gzip -9 <data >data.gz",
             name + " -m 2G ./simulate --steps 1000",
@@ -121,7 +128,8 @@ public final class Mosrun {
     String id = file == null ? run.in().text(option) : file.id();
     if (!run.in().operands().isEmpty()) {
       throw Failure.usage(
-          option.name() + " takes no command", "the process " + id + " has its own");
+          option.name() + " cannot be used with a command",
+          "remove the command; " + id + " keeps the one it was started with");
     }
     boolean goesOn = option.equals(CONTINUE);
     if (goesOn && file != null) {
@@ -143,7 +151,7 @@ public final class Mosrun {
       if (file != null || !Set.of("usage", "not_found").contains(failed.code())) {
         throw failed;
       }
-      String hint = option.name() + " takes a file that mosrun -C has written, or an id";
+      String hint = "give " + option.name() + " a job ID or a file written by 'mosrun -C'";
       throw new Failure(failed.exit(), failed.code(), failed.getMessage(), hint);
     }
   }
@@ -174,7 +182,9 @@ public final class Mosrun {
     boolean isCheckpointed = checkpointed.applies();
     if (run.in().has(LINES)) {
       if (run.in().operands().size() != 1) {
-        throw Failure.usage("-S takes one FILE[,FAILED]", "mosrun -S8 commands,failed");
+        throw Failure.usage(
+            "-S requires exactly one argument, FILE[,FAILED]",
+            "give the file after -S, e.g. 'mosrun -S8 commands,failed'");
       }
       int atOnce = Math.toIntExact(run.in().number(LINES, 1, LINES_MOST));
       return new CommandFile(run, queued, run.in().operand()).attend(atOnce);
@@ -182,8 +192,12 @@ public final class Mosrun {
     boolean joins = run.in().has(ATTACH);
     if (joins != run.in().operands().isEmpty()) {
       throw Failure.usage(
-          joins ? "--attach joins a program: it takes no command" : "no command was given",
-          joins ? null : "put it last: " + run.in().tool().name() + " gzip -9 data");
+          joins ? "--attach cannot be used with a command" : "no command was given",
+          joins
+              ? null
+              : "give the command after the options, e.g. '"
+                  + run.in().tool().name()
+                  + " gzip -9 data'");
     }
     if (isCheckpointed) {
       return checkpointed.start(new Wish(run, queued));

@@ -22,15 +22,20 @@ public final class Native {
   private Native() {}
 
   public static Command<Run> command() {
-    return Run.command("native", "Run a program right here, also from inside of a mosrun")
+    return Run.command("native", "Run a program locally, even inside mosrun")
         .alias("mosnative")
         .details(
-            "Whatever an outer mosrun was told is forgotten for the program: a mosrun that it"
-                + " starts keeps none of it. The program runs on this node and is nobody's guest.")
+            "The program runs on the current node and is not submitted as a job. The options of an"
+                + " enclosing mosrun are cleared, so a mosrun that the program starts does not"
+                + " inherit them.")
         .operands(
-            Operand.some("COMMAND", Values.COMMAND, "The program and its arguments, as they are."))
+            Operand.some(
+                "COMMAND", Values.COMMAND, "Program to run and its arguments, passed unchanged."))
         .takesCommandLine()
-        .exits("0-255:the program's", "126:it can't be executed", "127:it is not there")
+        .exits(
+            "0-255:the program's exit status",
+            "126:the program cannot be executed",
+            "127:the program was not found")
         .examples("mosrun sh -c 'native hostname; ./work'")
         .does(Native::run);
   }
@@ -50,7 +55,8 @@ public final class Native {
       throw new Failure(
           denied ? NOT_EXECUTABLE : NOT_FOUND,
           "not_run",
-          run.in().operand() + (denied ? " can't be executed" : " is not here"),
+          run.in().operand()
+              + (denied ? ": cannot execute: permission denied" : ": command not found"),
           null);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

@@ -8,121 +8,140 @@ import java.util.List;
 /** What {@code mosrun} can be told: MOSIX's letters, and longer names where there are some. */
 final class RunOptions {
   static final Option ON =
-      Option.value("-r, --on", "NODE", "Only on this node: MOSIX's -{n} and -{a.b.c.d}, by name.")
+      Option.value(
+              "-r, --on", "NODE", "Run only on this node; replaces MOSIX's -{n} and -{a.b.c.d}.")
           .of(Values.NODE);
-  static final Option HOME = Option.flag("-h, --home", "Only on the node that is asked.");
-  static final Option BEST = Option.flag("-b, --best", "On the best node: so it is anyway.");
+  static final Option HOME =
+      Option.flag("-h, --home", "Run only on the node you are connected to.");
+  static final Option BEST = Option.flag("-b, --best", "Run on the best node (the default).");
   static final Option AMONG =
-      Option.value("-j, --among", "NODE,..", "Only on one of these nodes: the best of them.")
-          .of(Values.NODE);
+      Option.value("-j, --among", "NODE,..", "Run on the best of these nodes.").of(Values.NODE);
   static final Option ANYWHERE =
-      Option.flag("-F, --anywhere", "Should -r, -j or -h name no node that is up: anywhere.");
-  static final Option LOCK = Option.flag("-L, --lock", "It stays where it starts.");
+      Option.flag(
+          "-F, --anywhere", "Run on any node if none of those selected by -r, -j or -h is up.");
+  static final Option LOCK =
+      Option.flag("-L, --lock", "Keep the program on the node where it starts.");
   static final Option UNLOCK =
-      Option.flag("-l, --unlock", "It takes back the -L of an outer mosrun.");
+      Option.flag("-l, --unlock", "Override the -L of an enclosing mosrun.");
   static final Option QUEUE =
       Option.maybe(
-          "-q, --queue", "PRI", "Waits for its turn; PRI as in mosq submit -p, 50 if left out.");
-  static final Option QUEUE_TOO = Option.maybe("-Q", "PRI", "The same as -q.");
+          "-q, --queue",
+          "PRI",
+          "Wait in the queue with priority PRI; lower runs sooner (default: 50).");
+  static final Option QUEUE_TOO = Option.maybe("-Q", "PRI", "Same as -q.");
   static final Option PARALLEL =
-      Option.value("-P, --parallel", "N", "It has N processes that work at the same time.");
-  static final Option JOB = Option.value("-J, --job", "NAME", "The name by which mosq lists it.");
+      Option.value(
+          "-P, --parallel",
+          "N",
+          "Request N cores, for a program that runs N processes in parallel.");
+  static final Option JOB = Option.value("-J, --job", "NAME", "Set the job name shown by mosq.");
   static final Option MEMORY =
       Option.value(
           "-m, --memory",
           "MB",
-          "It may need so much memory, like 500 or 2G: not where less is free, if there is a"
-              + " choice.");
+          "Request this much memory, e.g. 500 or 2G; nodes with that much free are preferred, and"
+              + " the program is killed if it uses more.");
   static final Option NATIVE =
-      Option.maybe("-E", "/DIR", "A native batch job: as without it; /DIR is its directory there.");
+      Option.maybe(
+          "-E", "/DIR", "Run in /DIR if given; otherwise ignored (MOSIX: native batch job).");
   static final Option BATCH =
-      Option.maybe("-M", "/DIR", "A batch job: as without it; /DIR is its directory there.");
+      Option.maybe("-M", "/DIR", "Run in /DIR if given; otherwise ignored (MOSIX: batch job).");
   static final Option ARGUMENT_0 =
-      Option.flag("-z", "The word after the program is its argument 0, and is left out.");
+      Option.flag("-z", "Drop the argument after the program name (MOSIX used it as argv[0]).");
   static final Option CWD =
-      Option.value("--cwd", "DIR", "Its working directory; where you are by default.")
+      Option.value("--cwd", "DIR", "Set the working directory (default: the current directory).")
           .of(Values.DIRECTORY);
   static final Option MOVE =
       Option.value(
               "--move",
               "HOW",
-              "live: it moves while it runs, and its streams with it; never is the default, or what"
-                  + " $MOSEY_MOVE says. With a terminal it stays.")
+              "Set the migration mode: live migrates the running program along with its streams,"
+                  + " unless it has a terminal (default: $MOSEY_MOVE, or never).")
           .of(Values.words("live", "never"));
   static final Option DETACH =
-      Option.flag("--detach", "It goes on should this mosrun be killed or lose its connection.");
+      Option.flag("--detach", "Keep the program running if mosrun is killed or disconnected.");
   static final Option ATTACH =
-      Option.value("--attach", "ID", "Joins a program that an earlier mosrun --detach left.")
+      Option.value("--attach", "ID", "Reattach to a program started with 'mosrun --detach'.")
           .of(Values.ID);
   static final Option NO_INPUT =
-      Option.flag("--no-stdin", "It reads nothing: your standard input is left alone.");
+      Option.flag("--no-stdin", "Do not read stdin; give the program empty input.");
 
   static final Option BESIDE =
       Option.value(
               "--beside",
               "ID",
-              "Where this process runs, in its directory and with its environment: mosq exec.")
+              "Run on the node of process ID, with its directory and environment, like 'mosq"
+                  + " exec'.")
           .of(Values.ID);
 
-  static final Option KEEP =
-      Option.flag("--keep", "Its home keeps a copy of what it writes: mosq logs has it then.");
+  static final Option KEEP = Option.flag("--keep", "Store a copy of the output for 'mosq logs'.");
 
   static final Option LINES =
       Option.value(
           "-S",
           "MAX",
-          "COMMAND is FILE[,FAILED]: runs its lines, MAX at once; failed ones go there.");
+          "Treat COMMAND as FILE[,FAILED]: run the lines of FILE, MAX at a time, and write failed"
+              + " lines to FAILED.");
   static final Option NO_TERMINAL =
-      Option.flag("--no-terminal", "Its streams are pipes, also where yours are a terminal.");
+      Option.flag("--no-terminal", "Give the program pipes even when run from a terminal.");
 
   static final Option PURE_CPU =
-      Option.flag("-c", "With one word: that is a line for sh. Else no meaning: it does not move.");
+      Option.flag("-c", "Run a single COMMAND argument with 'sh -c'; otherwise ignored.");
 
   static final Option UNTIL_FAILURE =
-      Option.flag(
-          "-e", "With -c: the line ends with the first failure, as sh -e. Else no meaning.");
+      Option.flag("-e", "With -c, exit on the first failure, like 'sh -e'; otherwise ignored.");
   static final Option SET_ONLY =
-      Option.flag("-u", "With -c: what is not set is an error, as sh -u. Else no meaning.");
+      Option.flag(
+          "-u", "With -c, treat unset variables as errors, like 'sh -u'; otherwise ignored.");
 
   static final Option SAVE_EVERY =
       Option.value(
           "-A",
           "MIN",
-          "A checkpoint every MIN minutes, from which it goes on when its host is lost.");
+          "Checkpoint every MIN minutes, and resume from the latest checkpoint if the node fails.");
   static final Option SAVE_TO =
       Option.value(
               "-C",
               "FILE",
-              "Takes checkpoints, and writes FILE.1 for -R; Ctrl-C stops it at a checkpoint.")
+              "Take checkpoints and write FILE.1 for use with -R; Ctrl-C checkpoints and stops the"
+                  + " program.")
           .of(Values.FILE);
 
   /** What has no meaning here; the manual page says why. */
   static final List<Option> WITHOUT_MEANING =
       List.of(
-          Option.maybe("-G", "CLASS", "No meaning: setcl says to which clusters jobs may go."),
-          Option.value("-D", "DD:HH:MM", "No meaning: MOSIX only displayed this estimate."),
-          Option.value("-N", "MAX", "No meaning: homes keep the two newest checkpoints."),
-          Option.value("-O", "FD=FILE", "No meaning: it belongs to -R.").many(),
-          Option.value("-X", "DIR", "No meaning: every file is written where the program runs.")
+          Option.maybe(
+              "-G", "CLASS", "Ignored: use setcl to choose the clusters where jobs may run."),
+          Option.value("-D", "DD:HH:MM", "Ignored: MOSIX only displayed this run time estimate."),
+          Option.value("-N", "MAX", "Ignored: the two newest checkpoints are always kept."),
+          Option.value(
+                  "-O", "FD=FILE", "Ignored: MOSIX used this option with -R to replace open files.")
               .many(),
-          Option.value("-d", "DECAY", "No meaning: all loads decay alike."),
+          Option.value(
+                  "-X",
+                  "DIR",
+                  "Ignored: files are always written on the node where the program runs.")
+              .many(),
+          Option.value(
+              "-d", "DECAY", "Ignored: load statistics decay at the same rate for all programs."),
           PURE_CPU,
-          Option.flag("-n", "No meaning: it takes back -c."),
+          Option.flag("-n", "Ignored: in MOSIX, this option undid -c."),
           UNTIL_FAILURE,
-          Option.flag("-w", "No meaning: no system call is unsupported."),
+          Option.flag("-w", "Ignored: all system calls are supported."),
           SET_ONLY,
-          Option.flag("-t", "No meaning: the time of day is that of its node."),
-          Option.flag("-T", "No meaning: it takes back -t."),
-          Option.flag("-i", "No meaning: standard input is always the program's alone."));
+          Option.flag(
+              "-t", "Ignored: the program always uses the clock of the node where it runs."),
+          Option.flag("-T", "Ignored: in MOSIX, this option undid -t."),
+          Option.flag("-i", "Ignored: the program always has exclusive use of stdin."));
 
   static final Option CONTINUE =
       Option.value(
               "-R",
               "FILE|ID",
-              "Goes on with the program of -C FILE; with an id: migrate ID continue.")
+              "Resume the program saved with -C FILE; with an ID, same as 'migrate ID continue'.")
           .of(Values.ID);
   static final Option INSPECT =
-      Option.value("-I", "FILE|ID", "Tells of a process and its checkpoint, as mosq show does.")
+      Option.value("-I", "FILE|ID", "Show a process and its checkpoint, like 'mosq show'.")
           .of(Values.ID);
 
   private RunOptions() {}

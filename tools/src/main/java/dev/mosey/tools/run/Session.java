@@ -173,8 +173,12 @@ final class Session {
       throw new Failure(
           Failure.OWN,
           "unreached",
-          "no node that could be reached knows how " + id + " goes on (" + why + ")",
-          "mosq show " + id + "; mosrun --attach " + id + " joins it again");
+          "lost contact with " + id + " and cannot reconnect through any node (" + why + ")",
+          "run 'mosq show "
+              + id
+              + "' to check the job, or 'mosrun --attach "
+              + id
+              + "' to reattach");
     }
   }
 
@@ -223,7 +227,7 @@ final class Session {
       while (true) {
         AttachFrame frame = AttachFrame.read(frames);
         if (frame == null) {
-          throw new EOFException("the node ended the stream");
+          throw new EOFException("the node closed the connection");
         }
         lastHeard = nanoTime.getAsLong();
         if (frame.kind() == AttachFrame.EXIT) {
@@ -324,7 +328,7 @@ final class Session {
     int length = frame.bytes().length;
     long at = have < 0 ? frame.number() : have;
     if (frame.number() > at) {
-      throw new EOFException("a part of the output is missing");
+      throw new EOFException("part of the output is missing");
     }
     int skip = (int) Math.min(at - frame.number(), length);
     if (!unread.contains(broken)) {
@@ -372,7 +376,7 @@ final class Session {
       signal = signalled;
     }
     return lost && code != null && code == 0
-        ? new End(Failure.OWN, null, "its output could not be written")
+        ? new End(Failure.OWN, null, "cannot write the program's output to stdout")
         : new End(code, signal, why(exit));
   }
 

@@ -96,11 +96,12 @@ final class Wish {
   private String hostOf(String id) {
     JsonValue process = run.client().ask(Request.get("/jobs/" + id)).json();
     if (process.has("array")) {
-      throw Failure.usage(id + " is an array", "name one of its tasks: " + id + ".1");
+      throw Failure.usage(
+          id + " is a job array", "give the ID of one array task, e.g. " + id + ".1");
     }
     String host = process.text("host");
     if (host == null || !process.text("state").equals("running")) {
-      throw Failure.refused(id + " does not run: it is " + process.text("state"), null);
+      throw Failure.refused(id + " is not running: its state is " + process.text("state"), null);
     }
     return host;
   }
@@ -148,12 +149,12 @@ final class Wish {
 
   private List<String> words(List<String> words) {
     if (words.getFirst().isEmpty()) {
-      throw Failure.usage("no command was given", "its name is empty");
+      throw Failure.usage("the command name is empty", "give the name of a program to run");
     }
     if (NODE_OF_MOSIX.matcher(words.getFirst()).matches()) {
       throw Failure.usage(
-          "nodes go by their names here, not by number or address: '" + words.getFirst() + "'",
-          "mosrun -r NAME; mosctl whois lists the names");
+          "cannot select a node by number or address: '" + words.getFirst() + "'",
+          "use 'mosrun -r NAME'; run 'mosctl whois' to list node names");
     }
     if (in.has(PURE_CPU) && words.size() == 1) {
       String flags = (in.has(UNTIL_FAILURE) ? "e" : "") + (in.has(SET_ONLY) ? "u" : "");
@@ -262,7 +263,7 @@ final class Wish {
       return List.of();
     }
     throw Failure.refused(
-        "no node " + String.join(", ", named) + " is up",
-        "mosctl status lists the nodes; -F runs it anywhere then");
+        "no requested node is up: " + String.join(", ", named),
+        "run 'mosctl status' to list nodes, or add -F to run on any node");
   }
 }

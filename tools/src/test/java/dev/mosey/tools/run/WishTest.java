@@ -106,8 +106,8 @@ class WishTest extends ToolTestBase {
                 125,
                 "",
                 """
-                mosrun: no node gamma is up
-                hint: mosctl status lists the nodes; -F runs it anywhere then
+                mosrun: no requested node is up: gamma
+                hint: run 'mosctl status' to list nodes, or add -F to run on any node
                 """));
     assertThat(node.lines()).doesNotContain("POST /jobs");
   }
@@ -134,9 +134,9 @@ class WishTest extends ToolTestBase {
             new Seen(
                 125,
                 "",
-                "mosrun: nodes go by their names here, not by number or address: '"
+                "mosrun: cannot select a node by number or address: '"
                     + named
-                    + "'\nhint: mosrun -r NAME; mosctl whois lists the names\n"));
+                    + "'\nhint: use 'mosrun -r NAME'; run 'mosctl whois' to list node names\n"));
     assertThat(node.asked()).isEmpty();
   }
 
@@ -145,8 +145,8 @@ class WishTest extends ToolTestBase {
     assertThat(typist.types("mosrun -A 10 -C file ./sim").err())
         .isEqualTo(
             """
-            mosrun: -A and -C have no effect: no node where it may run can pack a program;\
-             features says why
+            mosrun: -A and -C have no effect: no eligible node can checkpoint programs;\
+             run 'features NODE' to see why
             mosrun: not today
             """);
   }

@@ -97,8 +97,10 @@ class MonTest {
     assertThat(piped.status()).isEqualTo(1);
     assertThat(piped.err())
         .isEqualTo(
-            "mon: the full-screen view needs a terminal on stdin and stdout\n"
-                + "hint: run 'mon --once' to print a single snapshot\n");
+            """
+            mon: the full-screen view needs a terminal on stdin and stdout
+            hint: run 'mon --once' to print a single snapshot
+            """);
     Seen dumb = typist().onTerminal().with("TERM", "dumb").types("mon");
     assertThat(dumb.status()).isEqualTo(1);
     assertThat(dumb.err())

@@ -114,8 +114,10 @@ class NodeToolsTest extends ToolTestBase {
             new Seen(
                 1,
                 "",
-                "migrate: beta has no room\n"
-                    + "hint: run 'mosq why alpha.4' to see which nodes can accept the process\n"));
+                """
+                migrate: beta has no room
+                hint: run 'mosq why alpha.4' to see which nodes can accept the process
+                """));
     assertThat(typist.types("migrate alpha.4 beta --json"))
         .isEqualTo(new Seen(1, stayed + "\n", ""));
   }
@@ -346,8 +348,10 @@ class NodeToolsTest extends ToolTestBase {
             new Seen(
                 1,
                 "",
-                "bestnode: no node can accept the process right now\n"
-                    + "hint: add -w to wait until a node is available\n"));
+                """
+                bestnode: no node can accept the process right now
+                hint: add -w to wait until a node is available
+                """));
     assertThat(typist.types("bestnode -w -G -u -n").out()).isEqualTo("beta\n");
   }
 

@@ -3,7 +3,6 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -54,9 +53,14 @@ class PageForAllIT extends OpenPage {
     String array = submit("--hold", "--array", "1-9", "--", "true");
     sees(".queue", "later");
     check.run();
-    for (String list : List.of("Processes", "Queue", "Moves", "Ended")) {
-      open(list.toLowerCase(Locale.ROOT));
-      sees(".whole h1", list);
+    for (Map.Entry<String, String> list :
+        List.of(
+            Map.entry("processes", "Processes"),
+            Map.entry("queue", "Queue"),
+            Map.entry("moves", "Migrations"),
+            Map.entry("ended", "Finished"))) {
+      open(list.getKey());
+      sees(".whole h1", list.getValue());
       check.run();
     }
     open("node/alpha");
@@ -66,10 +70,10 @@ class PageForAllIT extends OpenPage {
     sees(".elements", "9 held");
     check.run();
     open("job/" + runs);
-    sees(".stderr", "Errors");
+    sees(".stderr h2", "stderr");
     // Lines out of sight are not laid out, and so have no text.
     browser.executeScript("document.querySelector('.stderr').scrollIntoView()");
-    sees(".stderr", "err");
+    sees(".stderr .text", "err");
     check.run();
     press("Submit");
     sees("dialog", "Command");

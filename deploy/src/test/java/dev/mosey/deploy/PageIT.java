@@ -48,7 +48,7 @@ class PageIT extends OpenPage {
     sees(".job .badge", "waiting");
     press("Priority");
     type("dialog input", Keys.chord(Keys.CONTROL, "a"), "7");
-    press("Set it");
+    press("Set priority");
     mosey.await(
         "its priority",
         () -> mosey.json("mosq", "show", id).path("priority").asInt(),
@@ -63,8 +63,8 @@ class PageIT extends OpenPage {
   void theTimelineHasWhatWasRunAgain() {
     String id = submit("--retries", "1", "--", "sh", "-c", "exit 3");
     open("job/" + id);
-    sees(".timeline", "waits again");
-    sees(".timeline", "started again on ");
+    sees(".timeline", "requeued");
+    sees(".timeline", "restarted on ");
     sees(".timeline", "failed");
   }
 
@@ -114,7 +114,7 @@ class PageIT extends OpenPage {
     String host;
     try {
       browser.setNetworkConditions(none);
-      sees("[role=alert]", "does not answer");
+      sees("[role=alert]", "is unreachable");
       host = host(submit("--name", "meanwhile", "--", "sleep", "100"));
     } finally {
       browser.deleteNetworkConditions();
@@ -155,7 +155,7 @@ class PageIT extends OpenPage {
     open("job/" + id);
     sees(".files figure", "<b>1.png");
     sees(".files ul", "2.png");
-    sees("[aria-label='What it uses']", "Memory");
+    sees("[aria-label='Resource usage']", "Memory");
     String ended = submit("--out", "*.png", "--", "sh", "-c", writes);
     mosey.run("mosq", "wait", ended).ok();
     open("job/" + ended);
@@ -202,7 +202,7 @@ class PageIT extends OpenPage {
     browser.findElement(By.cssSelector(".elements .bad a")).sendKeys(Keys.ENTER);
     sees(".timeline", "exit 9");
     open("job/" + id);
-    press("Retry what failed");
+    press("Retry failed tasks");
     sees(".said", id + " is ");
   }
 
@@ -215,14 +215,14 @@ class PageIT extends OpenPage {
     sees(".stdout", "it's here");
     String id = mosey.json("mosq", "show", "last").path("id").asText();
     press("Cancel");
-    sees("dialog", "What it has done is lost");
+    sees("dialog", "will be killed and lose all progress");
     type("dialog button", Keys.ESCAPE);
     mosey.await("it to run on", () -> mosey.state(id), "running"::equals);
     press("Freeze");
-    press("Continue");
+    press("Resume");
     sees(".said", "goes on");
     press("Cancel");
-    press("Cancel it");
+    press("Yes, cancel");
     sees(".job .badge", "cancelled");
     assertThat(mosey.state(id)).isEqualTo("cancelled");
 
@@ -233,10 +233,10 @@ class PageIT extends OpenPage {
     Stream.of("alpha", "beta", "gamma")
         .filter(node -> !node.equals(before))
         .forEach(node -> awaitRoom(held, node));
-    press("Move");
+    press("Migrate");
     type("dialog [type=radio]", Keys.SPACE);
-    sees("dialog .forecast", "It ");
-    press("Move it");
+    sees("dialog .forecast", "The task ");
+    press("Start migration");
     sees(".said", held + " moved");
     assertThat(host(held)).isNotEqualTo(before);
   }
@@ -249,10 +249,10 @@ class PageIT extends OpenPage {
       sees(".said", "gamma takes no guests");
       sees(".badge", "blocked");
       press("Drain");
-      sees("dialog", "takes no new work");
-      press("Drain it");
+      sees("dialog", "accept no new tasks");
+      press("Drain node");
       sees(".badge", "draining");
-      press("Open");
+      press("Reopen");
       sees(".said", "gamma takes guests");
       sees(".badge", "open");
     } finally {
@@ -270,9 +270,9 @@ class PageIT extends OpenPage {
     drag("dragstart", node(before) + " [href$='" + id + "']");
     mosey.await("what it would bring", () -> text(node(after) + " .hint"), s -> !s.isEmpty());
     drag("dragover", node(after));
-    sees(node(after) + " .hint", "It ");
+    sees(node(after) + " .hint", "The task ");
     drag("drop", node(after));
-    press("Move it");
+    press("Start migration");
     sees(node(after) + " .guest", "dragged");
   }
 

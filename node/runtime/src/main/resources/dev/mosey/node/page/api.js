@@ -6,7 +6,7 @@ const PATIENCE_MS = 30_000;
 /** The node's refusal, in its words. */
 export class Problem extends Error {
   constructor(status, problem) {
-    super(problem.title || "the node answers " + status);
+    super(problem.title || "request failed with HTTP status " + status);
     this.status = status;
     this.code = problem.code;
     this.hint = problem.hint;

@@ -25,8 +25,8 @@ export class Usage extends Component {
   render({ usage: { at, cpu_seconds: cpu, rss_bytes: rss } }) {
     if (at.length < 2) { return null; }
     const cores = cpu.map((used, i) => i === 0 ? null : Math.max(0, (used - cpu[i - 1]) / Math.max(1, at[i] - at[i - 1])));
-    return section({ class: "curves", "aria-label": "What it uses" },
-      h(Curve, { name: "Processor", least: 1, shortest: 60, data: [at, cores], now: cores.at(-1).toFixed(2),
+    return section({ class: "curves", "aria-label": "Resource usage" },
+      h(Curve, { name: "CPU", least: 1, shortest: 60, data: [at, cores], now: cores.at(-1).toFixed(2),
         lines: [{ name: "cores", stroke: "--accent" }] }),
       h(Curve, { name: "Memory", least: 16, shortest: 60, data: [at, rss.map((one) => one / MIB)], now: bytes(rss.at(-1)),
         lines: [{ name: "MiB", stroke: "--good" }] }));
@@ -130,12 +130,12 @@ export class Curves extends Component {
     if (!curves || curves.at.length < 2) { return null; }
     const [at, load, running, waiting] = withGaps(curves);
     const recent = perBin(moves, at[0], at.at(-1));
-    return section({ class: "curves", "aria-label": "The last hours" },
+    return section({ class: "curves", "aria-label": "Recent cluster activity" },
       h(Curve, { name: "Load", least: 1, data: [at, load], now: load.at(-1).toFixed(2),
-        lines: [{ name: "of all cores", stroke: "--accent" }] }),
+        lines: [{ name: "per core", stroke: "--accent" }] }),
       h(Curve, { name: "Processes", least: 4, data: [at, running, waiting], now: running.at(-1) + " / " + waiting.at(-1),
         lines: [{ name: "running", stroke: "--good" }, { name: "waiting", stroke: "--warm" }] }),
-      h(Curve, { name: "Moves", least: 4, data: recent, now: String(recent[1].reduce((sum, one) => sum + one, 0)),
-        lines: [{ name: "in 5 minutes", stroke: "--move", bars: true }] }));
+      h(Curve, { name: "Migrations", least: 4, data: recent, now: String(recent[1].reduce((sum, one) => sum + one, 0)),
+        lines: [{ name: "per 5 min", stroke: "--move", bars: true }] }));
   }
 }

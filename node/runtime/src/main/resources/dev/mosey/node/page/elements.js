@@ -73,11 +73,11 @@ class Field extends Component {
   render({ elements }, { at }) {
     const { index, state } = elements[Math.min(at, elements.length - 1)];
     return div({ class: "field" },
-      canvas({ ref: this.#place, tabIndex: 0, role: "application", "aria-label": "Elements; arrows choose one, Enter opens it",
+      canvas({ ref: this.#place, tabIndex: 0, role: "application", "aria-label": "Array tasks: arrow keys select, Enter opens",
         "aria-describedby": "element", onKeyDown: this.#key, onFocus: () => this.#draw(), onBlur: () => this.#draw(),
         onMouseMove: (event) => { const under = this.#under(event); if (under >= 0 && under !== at) { this.#go(under); } },
         onClick: (event) => { const under = this.#under(event); if (under >= 0) { this.#open(under); } } }),
-      p({ id: "element", class: "quiet", "aria-live": "polite" }, "element " + index + ": " + state));
+      p({ id: "element", class: "quiet", "aria-live": "polite" }, "task " + index + ": " + state));
   }
 }
 
@@ -86,12 +86,12 @@ export const Elements = ({ job, elements }) => {
   const states = Map.groupBy(elements, (element) => element.state);
   const bad = elements.filter(({ state }) => state === "failed" || state === "lost");
   return section({ class: "panel elements", "aria-labelledby": "elements" },
-    h2({ id: "elements" }, count(elements.length, "element")),
+    h2({ id: "elements" }, count(elements.length, "array task")),
     div({ class: "keys" }, Object.keys(STATES).filter((state) => states.has(state)).map((state) =>
       span({ class: "key" }, span({ class: "dot", style: { background: "var(" + STATES[state] + ")" } }),
         states.get(state).length.toLocaleString("en") + " " + state))),
     h(Field, { job, elements }),
-    bad.length > 0 && p({ class: "bad" }, "Went wrong: ", bad.slice(0, LISTED_MOST).map(({ index }, at) =>
+    bad.length > 0 && p({ class: "bad" }, "Failed or lost: ", bad.slice(0, LISTED_MOST).map(({ index }, at) =>
       [at > 0 && ", ", a({ href: "#/job/" + job + "." + index }, index)]),
     bad.length > LISTED_MOST && " and " + (bad.length - LISTED_MOST) + " more"));
 };

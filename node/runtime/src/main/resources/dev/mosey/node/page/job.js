@@ -3,7 +3,7 @@ import { a, code, dd, div, dl, dt, h, h1, h2, li, ol, p, section, small, span, t
 import { Usage } from "./curves.js";
 import { Elements } from "./elements.js";
 import { FileList } from "./files.js";
-import { amounts, bytes, clock, count, duration, hue, local, quoted, since, until } from "./format.js";
+import { amounts, bytes, clock, duration, hue, local, quoted, since, until } from "./format.js";
 import { Output } from "./output.js";
 import { label } from "./store.js";
 import { isOver } from "./watch.js";
@@ -19,19 +19,19 @@ export function story(job) {
     // It is kept where it was in the end; where it began says the first move from there.
     const first = moves.find((move) => seconds(run.started, move.at) >= 0 && !(run.ended && seconds(run.ended, move.at) > 0));
     const host = first ? first.from : run.host;
-    steps.push({ at: run.started, what: (number ? "started again on " : "started on ") + host, host });
+    steps.push({ at: run.started, what: (number ? "restarted on " : "started on ") + host, host });
     if (run.ended) {
-      steps.push({ at: run.ended, what: "waits again", more: [local(run.reason)], bad: run.cause !== "frozen" });
+      steps.push({ at: run.ended, what: "requeued", more: [local(run.reason)], bad: run.cause !== "frozen" });
     }
   });
   for (const move of moves) {
     const went = !move.outcome || move.outcome === "moved";
     steps.push({
       at: move.at,
-      what: went ? "moved from " + move.from + " to " + move.to : "did not move to " + move.to,
+      what: went ? "migrated from " + move.from + " to " + move.to : "did not migrate to " + move.to,
       more: [went ? move.reason : move.outcome,
-        move.pause_seconds !== undefined && "stood still " + duration(move.pause_seconds),
-        move.realised_gain_seconds !== undefined && "won " + duration(Math.max(0, move.realised_gain_seconds))],
+        move.pause_seconds !== undefined && "paused " + duration(move.pause_seconds),
+        move.realised_gain_seconds !== undefined && "saved " + duration(Math.max(0, move.realised_gain_seconds))],
       host: went ? move.to : move.from,
       bad: !went,
     });
@@ -69,24 +69,24 @@ const Facts = ({ job }) => dl({ class: "facts" },
   fact("Command", job.command && code(job.command.map(quoted).join(" "))),
   fact("Directory", job.cwd && code(job.cwd)),
   fact("User", job.user),
-  fact("Runs on", !isOver(job) && job.host),
+  fact("Running on", !isOver(job) && job.host),
   fact("Ran on", isOver(job) && job.host),
-  fact("Asks for", amounts(job.resources)),
-  fact("Probably needs", job.expected_memory_mb > 0 && bytes(job.expected_memory_mb * 1048576) + " of memory for each task"),
+  fact("Requested", amounts(job.resources)),
+  fact("Estimated memory", job.expected_memory_mb > 0 && bytes(job.expected_memory_mb * 1048576) + " per task"),
   fact("Priority", job.priority),
-  fact("Probably starts", job.starts && "in about " + until(job.starts)),
+  fact("Estimated start", job.starts && "in about " + until(job.starts)),
   fact("CPU time", job.cpu_seconds !== undefined && duration(job.cpu_seconds)),
   fact("Memory", job.rss_bytes > 0 && bytes(job.rss_bytes)),
-  fact("Begun again", job.restarts > 0 && count(job.restarts, "time")),
+  fact("Restarts", job.restarts > 0 && job.restarts.toLocaleString("en")),
   fact("Checkpoint", job.checkpoint !== undefined && bytes(job.checkpoint.bytes) + ", " + since(job.checkpoint.taken) + " ago"),
-  fact("It says", job.progress),
+  fact("Progress", job.progress),
   fact("No output for", job.quiet_seconds > 0 && duration(job.quiet_seconds)),
   fact("Note", job.note));
 
 export const Job = ({ watch, actions, failed }) => {
   const { job, why, problem, usage, files } = watch;
   if (!job) {
-    return p({ class: "notice", role: "alert" }, problem ? problem.message : "Looking for " + watch.id + " ...");
+    return p({ class: "notice", role: "alert" }, problem ? problem.message : "Loading " + watch.id + " ...");
   }
   return div({ class: "job" },
     div({ class: "title" },

@@ -94,10 +94,10 @@ export class Table extends Component {
     if (by) { shown = shown.toSorted(order(by)); }
     if (turned) { shown = shown.toReversed(); }
     return div({ class: "list" },
-      div({ class: "search" }, caption({ for: "find" }, "Find"),
+      div({ class: "search" }, caption({ for: "find" }, "Filter"),
         input({ id: "find", type: "search", value: word,
           onInput: ({ target }) => this.setState({ word: target.value.trim().toLowerCase() }) }),
-        span({ class: "quiet", role: "status" }, word ? shown.length + " of " + items.length : items.length + " in all")),
+        span({ class: "quiet", role: "status" }, word ? shown.length + " of " + items.length : items.length + " total")),
       items.length > 0 && div({ class: "panel scroll", tabIndex: 0, role: "region", "aria-label": name },
         table(thead(tr(columns.map((column) => this.#head(column)))),
           tbody(shown.slice(0, SHOWN_MOST).map((item) => tr({ key: item.id + (item.at || "") },
@@ -110,8 +110,8 @@ export class Table extends Component {
 export const LISTS = {
   processes: ["Processes", PROCESSES, (store) => [...store.processes.values()]],
   queue: ["Queue", QUEUE, (store) => store.queue],
-  moves: ["Moves", MOVES, (store) => store.moves],
-  ended: ["Ended", ENDED, (store) => store.ended],
+  moves: ["Migrations", MOVES, (store) => store.moves],
+  ended: ["Finished", ENDED, (store) => store.ended],
 };
 
 export const List = ({ store }) => {

@@ -25,7 +25,7 @@ export function Login({ entered, refused }) {
   };
   return form({ class: "panel login", onSubmit: submit },
     h2("Log in"),
-    p("On a machine of the cluster, mon --web prints a link that opens this page, and moskey token a token to paste here."),
+    p("On a cluster node, run 'mon --web' to get a login link, or run 'moskey token' and paste the token here."),
     label("Token ", input({ type: "password", name: "token", required: true, autocomplete: "off", spellcheck: false })),
     refused && p({ class: "bad", role: "alert" }, refused),
     button({ type: "submit", class: "main" }, "Log in"));

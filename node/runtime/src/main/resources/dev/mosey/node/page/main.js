@@ -27,8 +27,8 @@ const sum = (name) => store.nodes.reduce((all, node) => all + (node[name] || 0),
 const LINKS = {
   connecting: () => "connecting",
   live: () => "live",
-  lost: () => "no answer since " + clock(store.lostSince),
-  locked: () => "locked",
+  lost: () => "disconnected since " + clock(store.lostSince),
+  locked: () => "not logged in",
 };
 
 const figure = (number, what) => number > 0 && [strong(number), " " + what + " "];
@@ -52,7 +52,7 @@ const Top = () => header({ class: "top" },
   store.link !== "locked" && button({ type: "button", class: "main", onClick: () => askForJob(steer, store) }, "Submit"));
 
 const notices = () => [
-  store.link === "lost" && "The node does not answer. What you see is from " + clock(store.lostSince) + ".",
+  store.link === "lost" && "The node is unreachable. Showing data from " + clock(store.lostSince) + ".",
   ...store.notes,
   ...store.missing,
 ].filter(Boolean).map(local);

@@ -9,7 +9,7 @@ async function prospects({ id }) {
   return new Map(items.map((item) => [item.node, item]));
 }
 
-const gain = ({ gain_seconds: gains }) => gains > 0 ? "wins " + duration(gains) : "not faster";
+const gain = ({ gain_seconds: gains }) => gains > 0 ? "saves " + duration(gains) : "no speedup";
 
 /** What is known of a move there before it is made. */
 async function forecast({ id }, name, known) {
@@ -17,9 +17,9 @@ async function forecast({ id }, name, known) {
   const there = (why.nodes || []).find((node) => node.node === name);
   if (there && !there.could) { return name + ": " + there.why; }
   const prospect = known.get(name);
-  if (!prospect) { return "It could run there."; }
-  return (prospect.gain_seconds > 0 ? "It would win " + duration(prospect.gain_seconds) : "It would not be faster there")
-    + ", and the move costs " + duration(prospect.cost_seconds) + ".";
+  if (!prospect) { return "The task can run on that node."; }
+  return (prospect.gain_seconds > 0 ? "The task would save " + duration(prospect.gain_seconds) : "The task would not run faster")
+    + " on that node; migrating costs " + duration(prospect.cost_seconds) + ".";
 }
 
 class Choice extends Component {
@@ -45,9 +45,9 @@ class Choice extends Component {
         span(node.name),
         small({ class: "quiet" },
           known.has(node.name) && gain(known.get(node.name)) + ", ",
-          "load " + node.load.toFixed(2) + ", " + node.running + " of " + node.slots + " slots taken"))),
+          "load " + node.load.toFixed(2) + ", " + node.running + " of " + node.slots + " slots in use"))),
       p({ class: "forecast", role: "status" }, text),
-      job.move === "restart" && p({ class: "bad" }, "It begins again there: what it has done is lost."));
+      job.move === "restart" && p({ class: "bad" }, "The task will restart from the beginning and lose its progress."));
   }
 }
 
@@ -58,11 +58,11 @@ export function askWhere(steer, store, job, target = null) {
     .filter((node) => node.state === "up" && node.mode === "open" && node.name !== job.host && node.load !== undefined)
     .sort((one, other) => one.load - other.load);
   if (nodes.length === 0) {
-    steer.say("No other node takes guests.", true);
+    steer.say("Cannot migrate: no other node is accepting tasks.", true);
     return;
   }
   steer.ask({
-    title: "Move " + job.id + " from " + job.host, does: "Move it",
+    title: "Migrate " + job.id + " from " + job.host, does: "Start migration",
     body: () => h(Choice, { wish, nodes, job }),
     run: () => steer.migrate(job, wish.target),
   });

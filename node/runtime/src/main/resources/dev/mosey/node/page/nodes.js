@@ -101,12 +101,12 @@ const Node = pure(({ node, processes = NONE, dense, drag, hint, under }) => {
       h3({ title: node.name }, a({ href: "#/node/" + node.name }, node.name)),
       mode !== "open" && span({ class: "badge " + mode }, mode),
       up && node.age_seconds !== undefined && (!dense || node.age_seconds > 10)
-        && span({ class: "age", title: "how old these figures are" }, age(node.age_seconds))),
+        && span({ class: "age", title: "Time since the last update from this node" }, age(node.age_seconds))),
     node.load !== undefined && meter("load", node.load, node.load.toFixed(2), dense),
     node.memory_total_mb > 0 && meter("memory", used / node.memory_total_mb,
       gib(used) + " of " + gib(node.memory_total_mb) + " GiB", dense),
     node.resources && resources(node, processes, dense),
-    node.left_out && div({ class: "bad" }, "left out: " + node.left_out),
+    node.left_out && div({ class: "bad" }, "excluded: " + node.left_out),
     hint && div({ class: "hint" }, hint),
     processes.length > 0 && h(dense ? GuestsInView : Guests, { processes, name: node.name, drag, dense }));
 });
@@ -124,7 +124,7 @@ export class Nodes extends Component {
       div({ class: "heading" },
         h2({ id: "nodes" }, "Nodes ", span({ class: "quiet", role: word ? "status" : null },
           (word ? shown.length + " of " : "") + nodes.length)),
-        dense && input({ type: "search", placeholder: "Find", "aria-label": "Find nodes", value: word,
+        dense && input({ type: "search", placeholder: "Filter", "aria-label": "Filter nodes", value: word,
           onInput: ({ target }) => this.setState({ word: target.value.trim().toLowerCase() }) })),
       div({ class: dense ? "grid dense" : "grid" },
         shown.map((node) => h(Node, { key: node.name, node, processes: guests.get(node.name), dense, drag,

@@ -2,7 +2,7 @@
 import { Component, createRef, div, h, h2, input, label, p, pure, section, span } from "./html.js";
 import { bytes, count } from "./format.js";
 
-const NAMES = { stdout: "Output", stderr: "Errors" };
+const NAMES = { stdout: "stdout", stderr: "stderr" };
 
 const Line = pure(({ line }) => div({ class: "row" }, line.parts.map(({ text, look }) =>
   look.flags.size || look.ink || look.ground
@@ -40,8 +40,8 @@ class Stream extends Component {
     const found = word ? lines.filter((line) => line.text.toLowerCase().includes(word)) : lines;
     return section({ class: "stream " + name, "aria-label": NAMES[name] },
       div({ class: "title" }, h2(NAMES[name]),
-        word ? span({ class: "quiet", role: "status" }, count(found.length, "line") + " with it") : null,
-        skipped > 0 && span({ class: "quiet" }, bytes(skipped) + " before this are left out")),
+        word ? span({ class: "quiet", role: "status" }, count(found.length, "matching line")) : null,
+        skipped > 0 && span({ class: "quiet" }, "first " + bytes(skipped) + " not shown")),
       div({ class: "text", role: "group", "aria-label": NAMES[name], ref: this.#place, tabIndex: 0, onScroll: this.#scrolled },
         found.map((line) => word ? h(Found, { key: line.number, line, word }) : h(Line, { key: line.number, line }))));
   }
@@ -57,7 +57,7 @@ export class Output extends Component {
         input({ id: "search", type: "search", value: word,
           onInput: ({ target }) => this.setState({ word: target.value.toLowerCase() }) })),
       streams.every(([, { lines }]) => lines.all.length === 0)
-        ? p({ class: "quiet" }, "It has written nothing yet.")
+        ? p({ class: "quiet" }, "No output yet.")
         : div({ class: "streams" }, streams.map(([name, { lines, skipped }]) =>
           h(Stream, { key: name, name, lines: lines.all, skipped, word }))));
   }

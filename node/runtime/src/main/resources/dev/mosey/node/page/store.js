@@ -70,7 +70,7 @@ export class Store {
     const before = this.processes;
     this.processes = new Map();
     for (const job of page.items) { this.#put(job, before.get(job.id)); }
-    this.missing = [...(page.notes || []), ...(page.next ? ["More run than are shown here."] : [])];
+    this.missing = [...(page.notes || []), ...(page.next ? ["Too many tasks are running to show them all."] : [])];
     this.#regroup = true;
   }
 

@@ -9,12 +9,12 @@ const words = (text) => text.split(WORDS).filter(Boolean);
 /** What stands in the form: its name there, what it is called, what an empty one is, how mosq takes it. */
 const FIELDS = [
   ["name", "Name", "", "--name"],
-  ["cwd", "Directory", "", null, { required: true, pattern: "/.*", title: "A path that begins with /" }],
+  ["cwd", "Directory", "", null, { required: true, pattern: "/.*", title: "An absolute path" }],
   ["cores", "Cores", 1, "--cores", { type: "number", min: 1 }],
-  ["memory", "Memory, GiB", "", "--memory", { type: "number", min: 0.1, step: "any" }],
-  ["need", "Needs, like gpu=1", "", "--need", { pattern: "[\\w\\-]+(=[\\d.]+)?([\\s,]+[\\w\\-]+(=[\\d.]+)?)*", title: "NAME=NUMBER" }],
-  ["array", "Tasks, like 1-100", "", "--array", { pattern: "[\\d,:%\\-]+", title: "FIRST-LAST[:STEP][%MAX]" }],
-  ["out", "Brings back, like *.png", "", "--out"],
+  ["memory", "Memory (GiB)", "", "--memory", { type: "number", min: 0.1, step: "any" }],
+  ["need", "Resources, e.g. gpu=1", "", "--need", { pattern: "[\\w\\-]+(=[\\d.]+)?([\\s,]+[\\w\\-]+(=[\\d.]+)?)*", title: "NAME=NUMBER" }],
+  ["array", "Array, e.g. 1-100", "", "--array", { pattern: "[\\d,:%\\-]+", title: "FIRST-LAST[:STEP][%MAX]" }],
+  ["out", "Output files, e.g. *.png", "", "--out"],
   ["priority", "Priority", 50, "--priority", { type: "number", min: 0 }],
 ];
 
@@ -78,7 +78,7 @@ export function askForJob(steer, store) {
       // Whoever sends the same once more, since no answer came, wants one job.
       if (text !== sent.text) { sent = { text, key: crypto.randomUUID() }; }
       const { id, note, warning } = await send("POST", "/jobs", body, { "Idempotency-Key": sent.key });
-      steer.say([id + " is submitted", note, warning].filter(Boolean).join("; "));
+      steer.say(["Submitted " + id, note, warning].filter(Boolean).join("; "));
       steer.look();
       location.hash = "#/job/" + id;
     },

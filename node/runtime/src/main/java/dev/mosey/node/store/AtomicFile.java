@@ -89,12 +89,12 @@ public final class AtomicFile {
     }
     Matcher header = HEADER.matcher(new String(whole, 0, end, StandardCharsets.US_ASCII));
     if (!header.matches()) {
-      throw StoreException.corrupt(path.toString(), "its first line is damaged", null);
+      throw StoreException.corrupt(path.toString(), "invalid header line", null);
     }
     byte[] content = Arrays.copyOfRange(whole, Math.min(end + 1, whole.length), whole.length);
     if (content.length != Long.parseLong(header.group(2))
         || (int) crcOf(content) != Integer.parseUnsignedInt(header.group(1), 16)) {
-      throw StoreException.corrupt(path.toString(), "its checksum is wrong", null);
+      throw StoreException.corrupt(path.toString(), "checksum mismatch", null);
     }
     return Optional.of(content);
   }

@@ -53,8 +53,8 @@ public final class Backup {
     Path temporary = target.resolveSibling(target.getFileName() + ".incomplete");
     if (Files.exists(target) || Files.exists(temporary)) {
       throw StoreException.refused(
-          "cannot write the backup " + target + ": it or " + temporary + " exists",
-          "give a directory that does not exist yet");
+          "cannot write the backup " + target + ": that path or " + temporary + " already exists",
+          "specify a directory that does not exist yet");
     }
     try {
       // Refused before anything is written if the books are not on this disk.
@@ -168,7 +168,7 @@ public final class Backup {
                 () ->
                     StoreException.refused(
                         "no backup in " + backup + ": the file " + MANIFEST + " is missing",
-                        "give the directory that the backup was written to"));
+                        "specify the directory that the backup was written to"));
     for (String line : manifest.lines().toList()) {
       String[] parts = line.split("\t", -1);
       Path file = backup.resolve(parts[0]);
@@ -177,7 +177,7 @@ public final class Backup {
           || crcOf(file) != Integer.parseUnsignedInt(parts[2], 16)) {
         throw new StoreException(
             StoreException.Kind.CORRUPT,
-            "the backup " + backup + " is damaged: " + file,
+            "the backup " + backup + " is corrupt: missing or modified file " + file,
             "nothing was changed; use another backup",
             null);
       }

@@ -92,13 +92,13 @@ public final class Conversion {
     boolean unfinished = mark(to.books) == UNFINISHED;
     if (mark(from.books) == UNFINISHED || mark(from.books) == GONE && !unfinished) {
       throw StoreException.refused(
-          "the job records of " + name + " are not in " + from.name + " any more",
-          "they are in " + to.name + ": set mosd.store.kind to it");
+          "the job records of " + name + " are no longer in " + from.name,
+          "set mosd.store.kind to use " + to.name + ", which holds them");
     }
     if (!unfinished && mark(to.books) != GONE && holdsBooks(to.books)) {
       throw StoreException.refused(
-          "there are job records of " + name + " in " + to.name + " already",
-          "nothing was changed; look whose they are before you delete them");
+          to.name + " already holds job records of " + name,
+          "nothing was changed; check which node wrote those records before you delete them");
     }
     clear(to);
     TreeMap<String, Counted> counted = new TreeMap<>();
@@ -145,13 +145,13 @@ public final class Conversion {
     byte mark = mark(books);
     if (mark == GONE) {
       throw StoreException.refused(
-          "the job records of " + name + " were carried to the store '" + elsewhere + "'",
-          "set mosd.store.kind = " + elsewhere + ", or bring them back with --convert-store");
+          "the job records of " + name + " were moved to the '" + elsewhere + "' store",
+          "set mosd.store.kind = " + elsewhere + ", or move them back with 'mosd --convert-store'");
     }
     if (mark == UNFINISHED) {
       throw StoreException.refused(
-          "the job records of " + name + " were not carried over completely",
-          "repeat mosd --convert-store: it begins again");
+          "conversion of the job records of " + name + " is incomplete",
+          "run 'mosd --convert-store' again to restart the conversion");
     }
   }
 
@@ -163,7 +163,7 @@ public final class Conversion {
     if (mark(local) != GONE && holdsBooks(local)) {
       throw StoreException.refused(
           "the data directory of " + name + " has job records that are not in the database",
-          "carry them over with mosd --convert-store postgresql, or set mosd.store.kind ="
+          "move them with 'mosd --convert-store postgresql', or set mosd.store.kind ="
               + " embedded");
     }
   }
@@ -246,9 +246,9 @@ public final class Conversion {
     }
     throw new StoreException(
         StoreException.Kind.FAILED,
-        "%s: %d (%d bytes) were there, %d (%d bytes) have arrived"
+        "incomplete copy of %s: the source has %d (%d bytes), the target has %d (%d bytes)"
             .formatted(what, from.number, from.bytes, to.number, to.bytes),
-        "the source is as it was; repeat it, and report this if it happens again",
+        "the source is unchanged; run the conversion again, and report a bug if it fails again",
         null);
   }
 

@@ -163,7 +163,8 @@ public final class DataDirectory implements AutoCloseable {
         throw new StoreException(
             StoreException.Kind.UNSUITABLE,
             "data directory " + path + " is on a network file system (" + type + ")",
-            "locks and syncs can't be relied on there; give a local directory with --data DIR",
+            "specify a local directory with --data DIR; locking and fsync are unreliable on network"
+                + " file systems",
             null);
       }
     } catch (IOException e) {
@@ -185,7 +186,9 @@ public final class DataDirectory implements AutoCloseable {
     if (found.isEmpty()) {
       if (Files.exists(path.resolve("books"))) {
         throw StoreException.corrupt(
-            path.resolve("identity").toString(), "it is missing beside existing job records", null);
+            path.resolve("identity").toString(),
+            "the file is missing although job records exist",
+            null);
       }
       String storeId = "%016x".formatted(random.nextLong());
       return new Identity(name, storeId, 1, Optional.of(placeOf(path)), Optional.empty());
@@ -195,7 +198,9 @@ public final class DataDirectory implements AutoCloseable {
       throw new StoreException(
           StoreException.Kind.UNSUITABLE,
           "data directory " + path + " belongs to node " + identity.name() + ", not to " + name,
-          "start it as --name " + identity.name() + ", or give another directory with --data DIR",
+          "start the node with --name "
+              + identity.name()
+              + ", or specify another directory with --data DIR",
           null);
     }
     Identity next = identity.withSession(identity.session() + 1);
@@ -214,7 +219,7 @@ public final class DataDirectory implements AutoCloseable {
       UUID digest = UUID.nameUUIDFromBytes(where.getBytes(StandardCharsets.UTF_8));
       return "%016x".formatted(digest.getMostSignificantBits());
     } catch (IOException e) {
-      throw StoreException.io("tell this directory from copies of it by", path, e);
+      throw StoreException.io("determine the identity of the data directory", path, e);
     }
   }
 
@@ -230,8 +235,9 @@ public final class DataDirectory implements AutoCloseable {
         .orElseThrow(
             () ->
                 StoreException.refused(
-                    path + " is no data directory of a node",
-                    "it has a file 'identity' and a directory 'books'"));
+                    path + " is not a Mosey data directory",
+                    "specify a directory that contains the file 'identity' and the directory"
+                        + " 'books'"));
   }
 
   /** Where it is. */
@@ -255,7 +261,7 @@ public final class DataDirectory implements AutoCloseable {
       Object file = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
       return identity().storeId() + "-" + Integer.toHexString(file.toString().hashCode());
     } catch (IOException e) {
-      throw StoreException.io("tell this directory from copies of it by", path, e);
+      throw StoreException.io("determine the identity of the data directory", path, e);
     }
   }
 

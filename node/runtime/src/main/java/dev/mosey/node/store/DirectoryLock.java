@@ -65,7 +65,7 @@ final class DirectoryLock implements Closeable {
     return new StoreException(
         StoreException.Kind.IN_USE,
         "data directory " + directory + " is in use by " + holder,
-        "stop that node first, or give this one a directory of its own with --data DIR",
+        "stop the other node first, or specify a different directory with --data DIR",
         null);
   }
 

@@ -127,7 +127,7 @@ public final class FileBlobStore implements BlobStore {
     try {
       return put(new ByteArrayInputStream(content));
     } catch (IOException impossible) {
-      throw new IllegalStateException("an array can't fail to be read", impossible);
+      throw new IllegalStateException("unexpected I/O error reading a byte array", impossible);
     }
   }
 
@@ -267,7 +267,7 @@ public final class FileBlobStore implements BlobStore {
     bytes.addAndGet(-count);
     throw StoreException.refused(
         "the blob store is full: " + (now - count) + " of " + bytesMax + " bytes are used",
-        "remove ended jobs, or raise mosd.store.blobs.bytes-max");
+        "remove finished jobs, or raise mosd.store.blobs.bytes-max");
   }
 
   /** Gives the synced file its name, unless it is here already; whether it was added. */
@@ -315,7 +315,7 @@ public final class FileBlobStore implements BlobStore {
   @Override
   public Path path(String sha256) {
     if (!sha256.matches("[0-9a-f]{64}")) {
-      throw new IllegalArgumentException("not the name of a blob: " + sha256);
+      throw new IllegalArgumentException("invalid blob name: " + sha256);
     }
     return root.resolve(sha256.substring(0, 2)).resolve(sha256.substring(2));
   }
@@ -327,7 +327,7 @@ public final class FileBlobStore implements BlobStore {
         return new Checked(Files.newInputStream(path(sha256)), sha256);
       }
     } catch (NoSuchFileException gone) {
-      throw StoreException.corrupt(path(sha256).toString(), "its file is gone", gone);
+      throw StoreException.corrupt(path(sha256).toString(), "the blob file is missing", gone);
     } catch (IOException e) {
       throw StoreException.io("read", path(sha256), e);
     }
@@ -441,7 +441,7 @@ public final class FileBlobStore implements BlobStore {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
+      throw new IllegalStateException("this JDK does not provide SHA-256", e);
     }
   }
 
@@ -472,7 +472,9 @@ public final class FileBlobStore implements BlobStore {
         compared = true;
         if (!HexFormat.of().formatHex(digest.digest()).equals(name)) {
           throw StoreException.corrupt(
-              path(name).toString(), "its content does not match its name", null);
+              path(name).toString(),
+              "the content does not match the SHA-256 in the file name",
+              null);
         }
       }
       return count;

@@ -77,8 +77,12 @@ final class GroupWriter implements AutoCloseable {
 
   private StoreException busy() {
     return StoreException.refused(
-        "the store is busy: " + queue.size() + " commits, " + queuedBytes + " bytes wait",
-        "try again; the bounds are mosd.store.books.queue-max and queue-bytes-max");
+        "the store is busy: "
+            + queue.size()
+            + " commits ("
+            + queuedBytes
+            + " bytes) are waiting to be written",
+        "try again, or raise mosd.store.books.queue-max and queue-bytes-max");
   }
 
   private StoreException closedException() {
@@ -90,8 +94,8 @@ final class GroupWriter implements AutoCloseable {
     StoreException cause = broken.join();
     return new StoreException(
         StoreException.Kind.BROKEN,
-        "the store in " + name + " writes no more since: " + cause.getMessage(),
-        "restart the node; what was acknowledged is safe",
+        "the store in " + name + " stopped accepting writes after an error: " + cause.getMessage(),
+        "restart the node; no acknowledged data was lost",
         cause);
   }
 

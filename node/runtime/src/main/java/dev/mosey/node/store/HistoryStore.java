@@ -170,7 +170,7 @@ public final class HistoryStore {
 
   private void checkHome(ProcessId process) {
     if (!process.home().equals(home)) {
-      throw new IllegalArgumentException(process + " is not of " + home);
+      throw new IllegalArgumentException(process + " does not belong to home node " + home);
     }
   }
 
@@ -241,7 +241,7 @@ public final class HistoryStore {
 
   private byte[] parseNext(String text) {
     if (!text.matches("[0-9a-f]{40}")) {
-      throw new IllegalArgumentException("'" + text + "' is not a place in the history");
+      throw new IllegalArgumentException("invalid history cursor '" + text + "'");
     }
     return ByteBuffer.allocate(prefix.length + 1 + Long.BYTES + ID_BYTES)
         .put(prefix)

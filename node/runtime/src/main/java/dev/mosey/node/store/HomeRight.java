@@ -104,13 +104,16 @@ final class HomeRight {
       if (System.nanoTime() >= until) {
         throw new StoreException(
             StoreException.Kind.IN_USE,
-            "the job records of " + home + " are open on " + tried.node,
-            "stop that node first, or give this one another name with --name",
+            "the job records of " + home + " are in use by node " + tried.node,
+            "stop that node first, or start this node under a different name with --name",
             null);
       }
       if (!said) {
         LOG.info(
-            "event=books-held home={} by={}: waiting for its right to lapse", home, tried.node);
+            "event=books-held home={} by={}: waiting for the holder's lease on the job records to"
+                + " expire",
+            home,
+            tried.node);
       }
       said = true;
       LockSupport.parkNanos(POLL_MILLIS * 1_000_000);
@@ -274,8 +277,8 @@ final class HomeRight {
     taken = true;
     return new StoreException(
         StoreException.Kind.FENCED,
-        "the job records of " + home + " have been opened elsewhere",
-        "this node writes no more to them; when it is started again it asks for them back",
+        "the job records of " + home + " were taken over by another daemon",
+        "this node has stopped writing to them; restart it to reclaim them",
         null);
   }
 

@@ -71,7 +71,7 @@ public record Identity(
     try {
       String storeId = fields.getOrDefault("store", "");
       if (!storeId.matches("[0-9a-f]{16}")) {
-        throw new IllegalArgumentException("no store id");
+        throw new IllegalArgumentException("missing or invalid store ID");
       }
       return new Identity(
           NodeName.of(fields.get("name")),
@@ -81,7 +81,7 @@ public record Identity(
           Optional.ofNullable(fields.get("restored"))
               .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds))));
     } catch (RuntimeException e) {
-      throw StoreException.corrupt(file, "not an identity: " + e.getMessage(), e);
+      throw StoreException.corrupt(file, "invalid identity file: " + e.getMessage(), e);
     }
   }
 }

@@ -35,7 +35,7 @@ final class LastSeenWrite {
     fromBackup = books.written() < seen;
     if (fromBackup) {
       LOG.warn(
-          "event=older-books store={} written={} seen={}: the database was brought back from a"
+          "event=older-books store={} written={} seen={}: the database was restored from a"
               + " backup",
           books.storeId(),
           time(books.written()),

@@ -108,7 +108,7 @@ final class LogCheck {
   }
 
   private static StoreException damaged(Path file, int at, String what) {
-    return StoreException.corrupt(file.toString(), "wrong " + what + " at byte " + at, null);
+    return StoreException.corrupt(file.toString(), "invalid " + what + " at byte " + at, null);
   }
 
   private static int unmask(int masked) {

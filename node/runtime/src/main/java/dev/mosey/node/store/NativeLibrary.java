@@ -36,8 +36,9 @@ final class NativeLibrary {
     } catch (IOException | UnsatisfiedLinkError | RuntimeException e) {
       throw new StoreException(
           StoreException.Kind.UNSUITABLE,
-          "cannot load RocksDB's native code: " + e.getMessage(),
-          "is the temporary directory full, or mounted noexec? -Djava.io.tmpdir names another one",
+          "cannot load the RocksDB native library: " + e.getMessage(),
+          "check that the temporary directory is not full or mounted noexec, or choose another with"
+              + " -Djava.io.tmpdir",
           e);
     }
   }

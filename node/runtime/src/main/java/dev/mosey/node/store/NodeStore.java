@@ -79,8 +79,9 @@ public final class NodeStore implements AutoCloseable {
       RandomGenerator random) {
     if (restoreFrom.isPresent() && sharing.shared()) {
       throw StoreException.refused(
-          "--restore-from is for the embedded store, and these job records are in a database",
-          "restore the database by its own means, or set mosd.store.kind = embedded");
+          "--restore-from works only with the embedded store, but this node keeps its job records"
+              + " in a database",
+          "restore the database with PostgreSQL's tools, or set mosd.store.kind = embedded");
     }
     restoreFrom.ifPresent(backup -> Backup.restore(path, backup, now));
     Opened opened = new Opened();
@@ -209,8 +210,8 @@ public final class NodeStore implements AutoCloseable {
       return output;
     }
     throw StoreException.refused(
-        "the job records of " + home.name() + " are in a database",
-        "back it up by its own means, for instance with pg_dump");
+        "cannot back up the job records of " + home.name() + ": they are in a database",
+        "back up the database with PostgreSQL's tools, such as pg_dump");
   }
 
   /** Makes everything durable and closes it. */

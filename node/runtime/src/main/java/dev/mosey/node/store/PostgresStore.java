@@ -443,9 +443,9 @@ public final class PostgresStore implements BooksStore {
     }
     throw new StoreException(
         StoreException.Kind.CORRUPT,
-        "corrupt record in %s: wrong checksum of %s %s"
+        "corrupt record in %s: checksum mismatch for %s %s"
             .formatted(place, family, HexFormat.of().formatHex(key)),
-        "nothing was skipped or changed; bring back a backup of the database",
+        "nothing was skipped or changed; restore the database from a backup",
         null);
   }
 
@@ -469,7 +469,10 @@ public final class PostgresStore implements BooksStore {
         database.once(this::giveBack);
       }
     } catch (SQLException away) {
-      LOG.info("event=right-not-given-back home={}: it lapses by itself", home);
+      LOG.info(
+          "event=right-not-given-back home={}: could not release the lease on the job records; it"
+              + " will expire",
+          home);
     }
   }
 

@@ -245,8 +245,8 @@ public final class RocksStore implements BooksStore {
       if (space.announce(bytes) == SpaceWatch.Level.FULL) {
         throw new StoreException(
             StoreException.Kind.FULL,
-            "disk full: nothing more is written to " + directory,
-            "what was acknowledged is safe; free some space on this disk, and the node goes on",
+            "disk full: suspended writes to " + directory,
+            "free some space on this disk and the node will resume; no acknowledged data was lost",
             null);
       }
     }
@@ -284,7 +284,7 @@ public final class RocksStore implements BooksStore {
     }
     throw StoreException.corrupt(
         directory.toString(),
-        "wrong checksum of " + family.column + " " + RowKeys.describe(key),
+        "checksum mismatch for " + family.column + " " + RowKeys.describe(key),
         null);
   }
 
@@ -299,7 +299,7 @@ public final class RocksStore implements BooksStore {
       return new StoreException(
           StoreException.Kind.IN_USE,
           "data directory " + directory.getParent() + " is in use by another process",
-          "stop that node first, or give this one a directory of its own with --data DIR",
+          "stop the other node first, or specify a different directory with --data DIR",
           e);
     }
     if (message.contains("orruption")
@@ -310,7 +310,7 @@ public final class RocksStore implements BooksStore {
     return new StoreException(
         StoreException.Kind.FAILED,
         "the store in " + directory + " failed: " + message,
-        "look at the disk; if its files are damaged: --restore-from DIR",
+        "check the disk; if files are corrupt, restore a backup with --restore-from DIR",
         e);
   }
 

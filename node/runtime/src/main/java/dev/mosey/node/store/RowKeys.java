@@ -14,7 +14,7 @@ public final class RowKeys {
   /** A name as the beginning of keys; it ends with 0x00 and must not contain it. */
   public static byte[] prefix(String name) {
     if (name.isEmpty() || name.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException("not a name for keys: '" + name.replace('\0', '?') + "'");
+      throw new IllegalArgumentException("invalid key prefix: '" + name.replace('\0', '?') + "'");
     }
     return (name + '\0').getBytes(StandardCharsets.UTF_8);
   }

@@ -184,7 +184,7 @@ final class Segment implements Closeable {
               try {
                 writeIndexed(out, record, homes);
               } catch (IOException e) {
-                throw new IllegalStateException("an array can't fail to be written", e);
+                throw new IllegalStateException("unexpected I/O error writing a byte array", e);
               }
             });
     if (end < size) {
@@ -234,7 +234,9 @@ final class Segment implements Closeable {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(content));
     if (in.readLong() != size) {
       throw StoreException.corrupt(
-          file.path().toString(), "it has " + size + " bytes and was completed with others", null);
+          file.path().toString(),
+          "the file size (" + size + " bytes) does not match its index",
+          null);
     }
     List<OutputRecord> records = new ArrayList<>();
     List<NodeName> homes = new ArrayList<>();
@@ -331,7 +333,8 @@ final class Segment implements Closeable {
   }
 
   private StoreException damaged(String what, long at) {
-    return StoreException.corrupt(file.path().toString(), "wrong " + what + " at byte " + at, null);
+    return StoreException.corrupt(
+        file.path().toString(), "invalid " + what + " at byte " + at, null);
   }
 
   /** The data of the record at a position, checked. */

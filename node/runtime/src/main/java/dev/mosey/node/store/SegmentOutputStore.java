@@ -161,8 +161,8 @@ public final class SegmentOutputStore implements OutputStore {
   public Answer append(ProcessId process, int incarnation, int stream, long offset, byte[] data) {
     if (data.length > APPEND_BYTES_MAX || offset < 0) {
       throw StoreException.refused(
-          "cannot append " + data.length + " bytes at " + offset + " to " + process,
-          "at most " + APPEND_BYTES_MAX + " bytes, at an offset of 0 or more");
+          "cannot append " + data.length + " bytes at offset " + offset + " to " + process,
+          "append at most " + APPEND_BYTES_MAX + " bytes, at an offset of 0 or more");
     }
     lock.writeLock().lock();
     try {
@@ -350,8 +350,11 @@ public final class SegmentOutputStore implements OutputStore {
             broken =
                 new StoreException(
                     StoreException.Kind.BROKEN,
-                    "output in " + directory + " is written no more since: " + cause.getMessage(),
-                    "restart the node; what was acknowledged is safe",
+                    "the output store in "
+                        + directory
+                        + " stopped accepting writes after an error: "
+                        + cause.getMessage(),
+                    "restart the node; no acknowledged data was lost",
                     cause));
   }
 
@@ -567,7 +570,10 @@ public final class SegmentOutputStore implements OutputStore {
       logs.clear();
       broken =
           new StoreException(
-              StoreException.Kind.BROKEN, "output in " + directory + " is closed", null, null);
+              StoreException.Kind.BROKEN,
+              "the output store in " + directory + " is closed",
+              null,
+              null);
     } catch (IOException e) {
       throw StoreException.io("close", directory, e);
     } finally {

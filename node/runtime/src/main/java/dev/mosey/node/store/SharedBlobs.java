@@ -157,7 +157,7 @@ final class SharedBlobs implements BlobStore {
       if (bytes.get() + blob.bytes() > bytesMax) {
         throw StoreException.refused(
             "the blob store is full: " + bytes + " of " + bytesMax + " bytes are used",
-            "remove ended jobs, or raise mosd.store.blobs.bytes-max");
+            "remove finished jobs, or raise mosd.store.blobs.bytes-max");
       }
       upload(blob);
     }
@@ -238,8 +238,8 @@ final class SharedBlobs implements BlobStore {
         if (!brought.sha256().equals(sha256)) {
           throw new StoreException(
               StoreException.Kind.CORRUPT,
-              "the blob " + sha256 + " in the shared store does not match its name",
-              "nothing was changed; bring back a backup of the database",
+              "the blob " + sha256 + " in the shared store is corrupt: checksum mismatch",
+              "nothing was changed; restore the database from a backup",
               null);
         }
       } catch (IOException e) {

@@ -142,8 +142,8 @@ final class SharedDatabase implements AutoCloseable {
       if (row.next()) {
         throw new StoreException(
             StoreException.Kind.UNSUITABLE,
-            "the database " + name() + " does not sync: " + row.getString(1) + " is off",
-            "set it to on: what was acknowledged would be lost with its power",
+            "the database " + name() + " is not crash-safe: " + row.getString(1) + " is off",
+            "turn that PostgreSQL setting on, or a power failure could lose acknowledged data",
             null);
       }
     }
@@ -249,7 +249,7 @@ final class SharedDatabase implements AutoCloseable {
           throw explain(e);
         }
         if (!said) {
-          LOG.warn("event=database-away what={} why=\"{}\": waiting for it", what, line(e));
+          LOG.warn("event=database-away what={} why=\"{}\": retrying", what, line(e));
         }
         said = true;
       }
@@ -276,21 +276,22 @@ final class SharedDatabase implements AutoCloseable {
     if (LOGIN.contains(stateClass(e)) || stateClass(e).equals("3D")) {
       return new StoreException(
           StoreException.Kind.UNSUITABLE,
-          "the database " + name() + " does not let " + settings.user() + " in: " + line(e),
-          "see mosd.store.postgresql.url, user and password-file",
+          "cannot log in to the database " + name() + " as " + settings.user() + ": " + line(e),
+          "check mosd.store.postgresql.url, user and password-file",
           e);
     }
     if (isLasting(e)) {
       return new StoreException(
           StoreException.Kind.FAILED,
-          "the database " + name() + " refuses: " + line(e),
-          "the user needs all rights on schema " + settings.schema(),
+          "the database " + name() + " rejected a statement: " + line(e),
+          "grant the database user all privileges on schema " + settings.schema(),
           e);
     }
     return new StoreException(
         StoreException.Kind.FAILED,
-        "the database " + name() + " can't be used: " + line(e),
-        "nothing acknowledged is lost; see that it runs and can be reached from here",
+        "the database " + name() + " is unavailable: " + line(e),
+        "check that the database is running and reachable from this node; no acknowledged data was"
+            + " lost",
         e);
   }
 

@@ -62,7 +62,10 @@ public record SharedSettings(
   public static SharedSettings read(Section store) {
     String kind = store.text("kind");
     if (!kind.equals(EMBEDDED) && !kind.equals(POSTGRESQL)) {
-      store.refuse("kind", "mosd.store.kind = " + kind + " is no store", "embedded or postgresql");
+      store.refuse(
+          "kind",
+          "mosd.store.kind = " + kind + " is not a valid store kind",
+          "use embedded or postgresql");
     }
     boolean shared = isShared(store);
     Section section = store.in(POSTGRESQL);
@@ -97,29 +100,33 @@ public record SharedSettings(
     if (!url.startsWith("jdbc:postgresql:")) {
       section.refuse(
           "url",
-          "mosd.store.postgresql.url = '" + url + "' is no address of a PostgreSQL database",
-          "write jdbc:postgresql://HOST:PORT/DATABASE");
+          "mosd.store.postgresql.url = '" + url + "' is not a PostgreSQL JDBC URL",
+          "use the form jdbc:postgresql://HOST:PORT/DATABASE");
     }
     if (url.contains("password=")) {
       section.refuse(
           "url",
-          "mosd.store.postgresql.url has a password in it",
-          "write it into a file of mode 600 and name that with password-file");
+          "mosd.store.postgresql.url must not contain a password",
+          "put the password in a file with mode 600 and set password-file to its path");
     }
     if (section.isSet("right") && openPatience.compareTo(right) < 0) {
       section.refuse(
           "right",
           "mosd.store.postgresql.right is longer than open-timeout",
-          "a start that waits for job records must outlast the right to them");
+          "raise open-timeout or lower right: a starting node must wait until the previous lease on"
+              + " its job records expires");
     }
     if (user.isEmpty()) {
-      section.refuse("user", "mosd.store.postgresql.user is not set", "who logs in there");
+      section.refuse(
+          "user",
+          "mosd.store.postgresql.user is not set",
+          "set it to the name of the database user");
     }
     if (!schema.matches("[a-z_][a-z0-9_]{0,62}")) {
       section.refuse(
           "schema",
-          "mosd.store.postgresql.schema = '" + schema + "' is no name",
-          "a-z, 0-9 and _, at most 63");
+          "mosd.store.postgresql.schema = '" + schema + "' is not a valid schema name",
+          "use up to 63 characters from a-z, 0-9 and _, not starting with a digit");
     }
   }
 
@@ -133,8 +140,8 @@ public record SharedSettings(
     } catch (IOException | NotText unreadable) {
       section.refuse(
           "password-file",
-          "mosd.store.postgresql.password-file " + file + " can't be read",
-          "it holds the password and nothing else, and belongs to the user of the daemon");
+          "cannot read mosd.store.postgresql.password-file " + file,
+          "check that the file contains only the password and is owned by the user that runs mosd");
       return "";
     }
   }

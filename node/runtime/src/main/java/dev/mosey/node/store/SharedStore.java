@@ -75,7 +75,7 @@ public final class SharedStore implements AutoCloseable {
           + " "
           + directory.toRealPath();
     } catch (IOException e) {
-      throw StoreException.io("tell this machine from others by", directory, e);
+      throw StoreException.io("determine the host name, boot ID or real path for", directory, e);
     }
   }
 

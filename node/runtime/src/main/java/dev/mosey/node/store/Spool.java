@@ -113,8 +113,13 @@ public final class Spool {
     if (bytes + content.length > max) {
       return CompletableFuture.failedFuture(
           StoreException.refused(
-              "the spool is full: " + bytes + " of " + bytesMax + " bytes wait for their homes",
-              "it empties when the homes are back; the bound is mosd.store.spool.bytes-max"));
+              "the spool is full: "
+                  + bytes
+                  + " of "
+                  + bytesMax
+                  + " bytes are awaiting delivery to home nodes",
+              "wait until the home nodes are reachable again, or raise"
+                  + " mosd.store.spool.bytes-max"));
     }
     Entry entry = new Entry(lastNumber + 1, home, process, incarnation, kind, content, blob);
     remember(entry, false);

@@ -59,7 +59,7 @@ public final class StoreBench {
   /** Prints the rows. */
   public static void main(String[] arguments) {
     if (arguments.length < 1 || arguments.length > 2) {
-      System.err.println("StoreBench: give a directory that does not exist yet, and seconds");
+      System.err.println("usage: StoreBench NEW_DIRECTORY [SECONDS]");
       System.exit(2);
     }
     int seconds = arguments.length == 2 ? Integer.parseInt(arguments[1]) : 5;
@@ -74,7 +74,7 @@ public final class StoreBench {
       Files.createDirectories(directory);
       disk();
     } catch (IOException e) {
-      throw StoreException.io("measure in", directory, e);
+      throw StoreException.io("run the benchmark in", directory, e);
     }
     try (NodeStore store =
         NodeStore.open(

@@ -61,7 +61,7 @@ public final class StoreException extends RuntimeException {
     return new StoreException(
         Kind.CORRUPT,
         "corrupt record in " + where + ": " + what,
-        "nothing was skipped or changed; bring back a backup with --restore-from DIR",
+        "nothing was skipped or changed; restore a backup with --restore-from DIR",
         cause);
   }
 
@@ -78,8 +78,8 @@ public final class StoreException extends RuntimeException {
     return new StoreException(
         Kind.FULL,
         "disk full: cannot write to " + where,
-        "what was acknowledged is safe; free some space on this disk, then start the node again"
-            + " (if its files are damaged: --restore-from DIR)",
+        "free some space on this disk, then restart the node (with --restore-from DIR if files are"
+            + " corrupt); no acknowledged data was lost",
         cause);
   }
 
@@ -91,7 +91,7 @@ public final class StoreException extends RuntimeException {
     return new StoreException(
         Kind.FAILED,
         "cannot " + action + " " + path + ": " + cause.getMessage(),
-        "look at the disk and its permissions",
+        "check the disk and the file permissions",
         cause);
   }
 

@@ -72,7 +72,7 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
             space.bytes("critical", 0, Long.MAX_VALUE),
             space.bytes("floor", 0, Long.MAX_VALUE));
     if (read.criticalBytes < read.floorBytes || read.reserveBytes < read.criticalBytes) {
-      space.refuse("critical", "of mosd.store.space, floor <= critical <= reserve must hold", null);
+      space.refuse("critical", "mosd.store.space must satisfy floor <= critical <= reserve", null);
     }
     return read;
   }

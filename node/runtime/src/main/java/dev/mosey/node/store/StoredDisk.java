@@ -171,7 +171,12 @@ final class StoredDisk implements Disk {
     @Override
     public synchronized void write(ByteBuffer bytes, long position) throws IOException {
       if (position != size()) {
-        throw new IOException(path + " is only appended to: " + position + " is not " + size());
+        throw new IOException(
+            path
+                + " is append-only: cannot write at offset "
+                + position
+                + ", the size is "
+                + size());
       }
       int count = bytes.remaining();
       if (tailLength + count > tail.length) {

@@ -16,7 +16,8 @@ final class StreamBounds {
 
   static void check(int stream) {
     if (stream < OutputStore.STDOUT || stream > OutputStore.STDERR) {
-      throw new IllegalArgumentException("no such stream: " + stream + "; 1 or 2");
+      throw new IllegalArgumentException(
+          "no such stream: " + stream + "; expected 1 (stdout) or 2 (stderr)");
     }
   }
 

@@ -102,7 +102,7 @@ final class StreamLog {
         truncated = false;
       }
       case TRUNCATED -> truncated = true;
-      case DELETED -> throw new IllegalStateException("a deletion belongs to no stream");
+      case DELETED -> throw new IllegalStateException("unexpected deletion record in a stream log");
     }
   }
 
@@ -202,7 +202,8 @@ final class StreamLog {
           cutPieces(pieces, end);
         }
         case TRUNCATED -> full = true;
-        case DELETED -> throw new IllegalStateException("a deletion belongs to no stream");
+        case DELETED ->
+            throw new IllegalStateException("unexpected deletion record in a stream log");
       }
     }
     return new View(pieces, end, full);

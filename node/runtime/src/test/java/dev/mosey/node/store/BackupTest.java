@@ -137,9 +137,9 @@ class BackupTest {
     }
     Fixtures.flip(table, 20);
     assertThatThrownBy(() -> restore(data(), backup(), NOW))
-        .hasMessage("the backup %s is damaged: %s", backup(), table);
+        .hasMessage("the backup %s is corrupt: missing or modified file %s", backup(), table);
     Files.delete(table);
-    assertThatThrownBy(() -> restore(data(), backup(), NOW)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> restore(data(), backup(), NOW)).hasMessageContaining("is corrupt");
     try (NodeStore store = open(data())) {
       assertThat(value(store)).isEqualTo("three");
       assertThat(store.directory().identity().restored()).isFalse();

@@ -42,10 +42,12 @@ class ConversionCountsTest {
       disk.lost = "1";
       assertThatThrownBy(() -> Conversion.carry(from, to, ALPHA))
           .isInstanceOf(StoreException.class)
-          .hasMessage("output of alpha: 1 (5 bytes) were there, 0 (0 bytes) have arrived");
+          .hasMessage(
+              "incomplete copy of output of alpha: the source has 1 (5 bytes), the target has 0 (0"
+                  + " bytes)");
       Conversion.check(old, ALPHA, "fresh");
       assertThatThrownBy(() -> Conversion.check(fresh, ALPHA, "old"))
-          .hasMessageContaining("were not carried over completely");
+          .hasMessageContaining("conversion of the job records of alpha is incomplete");
 
       disk.lost = null;
       assertThat(Conversion.carry(from, to, ALPHA))
@@ -53,7 +55,7 @@ class ConversionCountsTest {
           .containsEntry("output", new Conversion.Counted(1, 5));
       Conversion.check(fresh, ALPHA, "old");
       assertThatThrownBy(() -> Conversion.check(old, ALPHA, "fresh"))
-          .hasMessageContaining("were carried to the store 'fresh'");
+          .hasMessageContaining("were moved to the 'fresh' store");
     }
   }
 }

@@ -162,7 +162,7 @@ class DataDirectoryTest {
     assertThatThrownBy(this::open).hasMessageContaining("corrupt record in " + identity);
     Files.delete(identity);
     Files.createDirectory(parent.resolve("data/books"));
-    assertThatThrownBy(this::open).hasMessageContaining("missing beside existing job records");
+    assertThatThrownBy(this::open).hasMessageContaining("missing although job records exist");
     // A refused open leaves no lock behind.
     Files.delete(parent.resolve("data/books"));
     open().close();

@@ -131,7 +131,7 @@ class FullDiskTest {
       fillUpTo(MEBIBYTE);
       assertThatThrownBy(() -> commit(store))
           .isInstanceOf(CompletionException.class)
-          .hasMessageContaining("disk full: nothing more is written to");
+          .hasMessageContaining("disk full: suspended writes to");
       assertThat(store.books().broken()).isNotDone();
 
       Files.delete(disk.resolve("filler"));
@@ -164,10 +164,10 @@ class FullDiskTest {
           .hasMessageContaining("disk full: cannot write to " + disk.resolve("data/books"));
       assertThat(store.books().broken().join().hint()).contains("free some space");
       assertThatThrownBy(() -> commit(store))
-          .hasMessageContaining("writes no more since: disk full");
+          .hasMessageContaining("stopped accepting writes after an error: disk full");
       Files.delete(disk.resolve("filler"));
       assertThatThrownBy(() -> commit(store))
-          .hasMessageContaining("writes no more since: disk full");
+          .hasMessageContaining("stopped accepting writes after an error: disk full");
     }
     try (NodeStore store = open(unguarded)) {
       List<Long> events = events(store);

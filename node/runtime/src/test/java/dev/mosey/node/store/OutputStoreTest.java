@@ -209,9 +209,9 @@ class OutputStoreTest {
     assertThatThrownBy(store::sync).isInstanceOf(StoreException.class);
     disk.failAt = 0;
     long before = disk.log.size();
-    assertThatThrownBy(store::sync).hasMessageContaining("is written no more since");
+    assertThatThrownBy(store::sync).hasMessageContaining("stopped accepting writes after an error");
     assertThatThrownBy(() -> append(store, 1, 4, "more"))
-        .hasMessageContaining("is written no more since");
+        .hasMessageContaining("stopped accepting writes after an error");
     assertThat(disk.log).hasSize((int) before);
     store.close();
   }
@@ -356,7 +356,7 @@ class OutputStoreTest {
       assertThat(catchThrowable(this::open))
           .as("byte %d", at)
           .isInstanceOf(StoreException.class)
-          .hasMessageStartingWith("corrupt record in " + segment + ": wrong ");
+          .hasMessageStartingWith("corrupt record in " + segment + ": invalid ");
       Fixtures.flip(segment, at);
     }
     open().close();
@@ -375,7 +375,7 @@ class OutputStoreTest {
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       assertThatThrownBy(() -> store.read(process(1), STDOUT, 0, 10))
           .isInstanceOf(StoreException.class)
-          .hasMessageContaining("00000001.segment: wrong checksum at byte 12");
+          .hasMessageContaining("00000001.segment: invalid checksum at byte 12");
       assertThat(store.read(process(2), STDOUT, 0, 999).bytes()).hasSize(100);
     }
   }

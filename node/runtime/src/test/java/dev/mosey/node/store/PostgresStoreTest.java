@@ -145,7 +145,7 @@ class PostgresStoreTest {
     assertThat(young.storeId()).isEqualTo(old.storeId());
     assertThatThrownBy(() -> old.commit(event(2)).join())
         .hasCauseInstanceOf(StoreException.class)
-        .hasMessageContaining("the job records of alpha have been opened elsewhere");
+        .hasMessageContaining("the job records of alpha were taken over by another daemon");
     assertThat(old.broken().join().kind()).isEqualTo(StoreException.Kind.FENCED);
     assertThat(old.holdsRight()).isFalse();
     Await.until(LONG, "its right", young::holdsRight);
@@ -170,7 +170,7 @@ class PostgresStoreTest {
     PostgresStore first = open(database, "here");
     assertThatThrownBy(() -> open(database, "there", Duration.ofMillis(300)))
         .isInstanceOf(StoreException.class)
-        .hasMessage("the job records of alpha are open on alpha");
+        .hasMessage("the job records of alpha are in use by node alpha");
     assertThat(first.holdsRight()).isTrue();
     first.commit(event(1)).join();
     first.close();
@@ -265,7 +265,7 @@ class PostgresStoreTest {
       awaitSetting("off");
       assertThatThrownBy(this::database)
           .isInstanceOf(StoreException.class)
-          .hasMessageContaining("does not sync");
+          .hasMessageContaining("is not crash-safe");
     } finally {
       server.ask("alter system reset full_page_writes");
       server.ask("select pg_reload_conf()");
@@ -355,7 +355,8 @@ class PostgresStoreTest {
     old.output().sync();
     open(database(), holderOf(shared));
     old.output().append(process(1), 1, OutputStore.STDOUT, 4, "lost".getBytes(UTF_8));
-    assertThatThrownBy(() -> old.output().sync()).hasMessageContaining("opened elsewhere");
+    assertThatThrownBy(() -> old.output().sync())
+        .hasMessageContaining("taken over by another daemon");
   }
 
   private static String holderOf(SharedSettings shared) {
@@ -375,7 +376,7 @@ class PostgresStoreTest {
     PostgresStore deputy = openAs(database, new HomeRight.Opener(beta, "there", false, 0), LONG);
     HomeRight.Opener another = new HomeRight.Opener(NodeName.of("gamma"), "yonder", false, 0);
     assertThatThrownBy(() -> openAs(database, another, Duration.ofMillis(1500)))
-        .hasMessage("the job records of alpha are open on beta");
+        .hasMessage("the job records of alpha are in use by node beta");
     deputy.commit(event(1)).join();
     assertThat(deputy.wantedBy()).isEmpty();
 

@@ -176,7 +176,7 @@ class RocksStoreTest {
           .isEqualTo(StoreException.Kind.FULL);
       for (int i = 0; i < 3; i++) {
         assertThatThrownBy(() -> writer.write(event(2)).join())
-            .hasMessageContaining("writes no more since: disk full");
+            .hasMessageContaining("stopped accepting writes after an error: disk full");
       }
     }
     assertThat(tries).hasValue(1);
@@ -219,7 +219,7 @@ class RocksStoreTest {
     try (RocksStore store =
         RocksStore.open(directory.resolve("books"), settings().books(), space, false)) {
       assertThatThrownBy(() -> store.commit(event(1)).join())
-          .hasMessageContaining("disk full: nothing more is written to");
+          .hasMessageContaining("disk full: suspended writes to");
       full.set(false);
       store.commit(event(2)).join();
       assertThat(numbers(store, 0, 10, false)).containsExactly(2L);

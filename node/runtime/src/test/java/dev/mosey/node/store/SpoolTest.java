@@ -88,7 +88,8 @@ class SpoolTest {
     add(spool, BETA, 1, Kind.OUTPUT, 95);
     assertThatThrownBy(() -> add(spool, BETA, 1, Kind.OUTPUT, 6))
         .hasCauseInstanceOf(StoreException.class)
-        .hasMessageContaining("the spool is full: 95 of 100 bytes wait for their homes");
+        .hasMessageContaining(
+            "the spool is full: 95 of 100 bytes are awaiting delivery to home nodes");
     add(spool, BETA, 1, Kind.EXIT, 15);
     assertThatThrownBy(() -> add(spool, BETA, 1, Kind.EXIT, 1))
         .hasMessageContaining("the spool is full");

@@ -25,7 +25,8 @@ public final class StoreSetup extends Setup {
         .orElseThrow(
             () ->
                 new IllegalStateException(
-                    "the actor system was made without a StoreSetup; mosey.journal needs one"))
+                    "the actor system was created without a StoreSetup, which mosey.journal"
+                        + " requires"))
         .store;
   }
 }

@@ -23,24 +23,25 @@ import java.util.function.ToDoubleFunction;
 final class CompareCommand {
   static final Values POLICIES = Values.words(Simulation.POLICIES);
   static final Values WORKLOADS = Values.words(Workloads.NAMES);
-  static final Option TASKS = Option.value("--tasks", "N", "How many tasks (500).");
+  static final Option TASKS = Option.value("--tasks", "N", "Simulate N tasks (default: 500).");
 
-  private static final Option SEEDS = Option.value("--seeds", "N", "How many runs of each (30).");
-  private static final Option SOME = Option.value("--policies", "P,...", "Which policies (all).");
+  private static final Option SEEDS =
+      Option.value("--seeds", "N", "Repeat each simulation with N seeds (default: 30).");
+  private static final Option SOME =
+      Option.value("--policies", "P,...", "Compare only these policies (default: all).");
   private static final Option CHECK =
       Option.value(
               "--check",
               "POLICY",
-              "Fail where it is worse beyond chance than the best of static, random and"
+              "Fail if POLICY is significantly worse than the best of static, random and"
                   + " round-robin.")
           .of(POLICIES);
 
   private CompareCommand() {}
 
   static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named(
-            "compare", "All policies on all workloads, over paired seeds")
-        .operands(Operand.any("WORKLOAD", WORKLOADS, "Which; all by default."))
+    return Command.<SimulatorCall>named("compare", "Compare policies across workloads and seeds")
+        .operands(Operand.any("WORKLOAD", WORKLOADS, "The workloads to simulate (default: all)."))
         .options(SOME, RunCommand.NODES, TASKS, SEEDS, RunCommand.TUNES, CHECK)
         .does(CompareCommand::run);
   }
@@ -80,10 +81,15 @@ final class CompareCommand {
       return;
     }
     out.println(
-        nodes + " nodes, " + tasks + " tasks, seeds 1 to " + seeds + "; means with 95% intervals;");
+        nodes
+            + " nodes, "
+            + tasks
+            + " tasks, seeds 1 to "
+            + seeds
+            + "; means with 95% confidence intervals;");
     out.println(
-        "against oracle, and against the best baseline: pair by pair, * = beyond chance,"
-            + " ! = a balancer worse than it");
+        "paired differences from oracle and the best baseline: * = significant, ! = significantly"
+            + " worse than the baseline");
     out.print(table(comparisons));
   }
 
@@ -92,8 +98,9 @@ final class CompareCommand {
     Values.words(policies).check(CHECK.name(), checked);
     if (seeds < 2 || !policies.containsAll(Comparison.BASELINES)) {
       throw Failure.usage(
-          "--check holds " + checked + " to all baselines over two seeds or more",
-          "leave --policies away, or name " + String.join(", ", Comparison.BASELINES) + " too");
+          "--check " + checked + " requires all baseline policies and at least two seeds",
+          "use --seeds 2 or more, and either omit --policies or include "
+              + String.join(", ", Comparison.BASELINES));
     }
   }
 
@@ -103,7 +110,7 @@ final class CompareCommand {
     for (Comparison each : worse) {
       err.printf(
           Locale.ROOT,
-          "mosim: %s is worse than %s on %s beyond chance: mean slowdown %.3f instead of %.3f%n",
+          "mosim: %s is significantly worse than %s on %s: mean slowdown %.3f vs. %.3f%n",
           checked,
           each.bestBaseline(),
           each.workload(),

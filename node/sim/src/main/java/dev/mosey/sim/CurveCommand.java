@@ -23,25 +23,29 @@ import java.util.function.ToDoubleFunction;
 
 /** {@code mosim curve}: one tune at several values against makespan, slowdown and moves. */
 final class CurveCommand {
-  private static final Option TUNE = Option.value("--tune", "T", "Which tune (differential).");
+  private static final Option TUNE =
+      Option.value("--tune", "T", "Vary this tuning parameter (default: differential).");
   private static final Option VALUES =
-      Option.value("--values", "V,...", "Its values (0,0.5,1,2,4,8).");
+      Option.value("--values", "V,...", "Try these values (default: 0,0.5,1,2,4,8).");
   private static final Option POLICY =
-      Option.value("--policy", "P", "Which policy (opportunity-cost).").of(CompareCommand.POLICIES);
-  private static final Option SEEDS = Option.value("--seeds", "N", "How many runs of each (10).");
+      Option.value("--policy", "P", "Simulate this policy (default: opportunity-cost).")
+          .of(CompareCommand.POLICIES);
+  private static final Option SEEDS =
+      Option.value("--seeds", "N", "Repeat each simulation with N seeds (default: 10).");
   private static final Option SVG =
-      Option.value("--svg", "FILE", "A picture of the curves.").of(Values.FILE);
+      Option.value("--svg", "FILE", "Write a chart of the results to FILE.").of(Values.FILE);
 
   private CurveCommand() {}
 
   static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named(
-            "curve", "One tune at several values against makespan, slowdown and moves")
+    return Command.<SimulatorCall>named("curve", "Measure the effect of one tuning parameter")
+        .details(
+            "Reports makespan, slowdown and migrations per task for each value of the parameter.")
         .operands(
             Operand.any(
                 "WORKLOAD",
                 CompareCommand.WORKLOADS,
-                "Which; bursty, unequal and tides by default."))
+                "The workloads to simulate (default: bursty, unequal and tides)."))
         .options(TUNE, VALUES, POLICY, RunCommand.NODES, CompareCommand.TASKS, SEEDS)
         .options(RunCommand.TUNES, SVG)
         .does(CurveCommand::run);
@@ -101,7 +105,7 @@ final class CurveCommand {
       call.out()
           .printf(
               Locale.ROOT,
-              "%s, %d nodes, %d tasks, seeds 1 to %d; means with 95%% intervals%n",
+              "%s, %d nodes, %d tasks, seeds 1 to %d; means with 95%% confidence intervals%n",
               policy,
               nodes,
               tasks,
@@ -155,9 +159,9 @@ final class CurveCommand {
   private static CurvePicture picture(
       String tune, String policy, List<String> workloads, List<String> values, List<Point> points) {
     CurvePicture picture = new CurvePicture(tune + " under " + policy, values);
-    picture.add("makespan, s", lines(workloads, points, Point::makespanSeconds));
+    picture.add("makespan (s)", lines(workloads, points, Point::makespanSeconds));
     picture.add("mean slowdown", lines(workloads, points, Point::slowdown));
-    picture.add("moves per task", lines(workloads, points, Point::movesPerTask));
+    picture.add("migrations per task", lines(workloads, points, Point::movesPerTask));
     return picture;
   }
 

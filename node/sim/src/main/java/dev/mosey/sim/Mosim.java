@@ -25,20 +25,27 @@ import java.util.stream.Stream;
 public final class Mosim {
   static final int BROKEN = 1;
   private static final int WIDTH = 100;
+  private static final String[] EXITS = {
+    "0:success", "1:an invariant was violated, or --check failed", "2:usage error"
+  };
 
   private static final Option OUTPUT =
-      Option.value("-o, --output", "MODE", "table or json (default: $MOSEY_FORMAT, else table).")
+      Option.value(
+              "-o, --output",
+              "MODE",
+              "Print as table or json (default: $MOSEY_FORMAT, else table).")
           .of(Values.words("table", "json"));
 
   private Mosim() {}
 
   /** The model, from which help, manual page and completions come too. */
   public static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("mosim", "Simulates the balancer of a Mosey cluster")
+    return Command.<SimulatorCall>named("mosim", "Simulate the load balancer of a Mosey cluster")
         .details(
-            "Runs the very policy and gossip classes of the live node under virtual time, with a"
-                + " model of programs, machines, network and faults.",
-            "Everything is drawn from the seed, which is printed: the same seed, the same result.",
+            "Runs the same balancing and gossip code as a real node in virtual time, against a"
+                + " model of programs, machines, the network and faults.",
+            "Simulations are deterministic: the random seed is printed, and the same seed gives the"
+                + " same result.",
             "Policies: " + String.join(", ", Simulation.POLICIES) + ".",
             "Workloads: "
                 + Stream.concat(Workloads.NAMES.stream(), Stream.of("scale"))
@@ -47,14 +54,14 @@ public final class Mosim {
                 + ".")
         .verbs(
             List.of(
-                RunCommand.command(),
-                CompareCommand.command(),
-                CurveCommand.command(),
-                PaperCommand.command(),
-                ProtocolCommand.command()))
+                RunCommand.command().exits(EXITS),
+                CompareCommand.command().exits(EXITS),
+                CurveCommand.command().exits(EXITS),
+                PaperCommand.command().exits(EXITS),
+                ProtocolCommand.command().exits(EXITS)))
         .common(List.of(OUTPUT, Common.JSON, Common.HELP, Common.VERSION))
         .lenient()
-        .exits("0:done", "1:a promise was broken", "2:wrong usage")
+        .exits(EXITS)
         .examples(
             "mosim run unequal --policy opportunity-cost --svg loads.svg",
             "mosim compare tides bag --tunes differential=1",
@@ -91,12 +98,12 @@ public final class Mosim {
       }
       return in.command().action().applyAsInt(new SimulatorCall(in, json, out, err));
     } catch (Violation broken) {
-      String message = "a promise was broken " + broken.getMessage();
-      String hint = "the same command and seed show it again; please report them";
+      String message = "invariant violated " + broken.getMessage();
+      String hint = "report this as a bug; include the command and the seed, which reproduce it";
       fault = new ProgramFault("broken", message, hint);
       status = BROKEN;
     } catch (Failure wrong) {
-      String hint = Objects.requireNonNullElse(wrong.hint(), "mosim --help shows what there is");
+      String hint = Objects.requireNonNullElse(wrong.hint(), "run 'mosim --help' for usage");
       fault = new ProgramFault(wrong.code(), wrong.getMessage(), hint);
       status = wrong.exit();
     }

@@ -15,22 +15,24 @@ import java.util.Map;
 final class PaperCommand {
   private static final Values PAPERS = Values.words("opportunity-cost", "gossip");
   private static final Option SCENARIOS =
-      Option.value("--scenarios", "N", "How many scenarios (3000).");
+      Option.value("--scenarios", "N", "Simulate N opportunity-cost scenarios (default: 3000).");
   private static final Option LIVE =
-      Option.value("--live", "N", "How many of them with the live policies too (100).");
+      Option.value(
+          "--live", "N", "Also run Mosey's own policies on N of the scenarios (default: 100).");
   private static final Option STEPS =
-      Option.value("--steps", "N", "How many steps of gossip (100).");
+      Option.value("--steps", "N", "Simulate N gossip steps (default: 100).");
 
   private PaperCommand() {}
 
   static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named(
-            "paper", "Published experiments, beside their published figures")
+    return Command.<SimulatorCall>named("paper", "Reproduce a published experiment")
         .details(
-            "opportunity-cost: six unequal machines and heavy-tailed jobs, under the four published"
-                + " strategies and the live policies.",
-            "gossip: ages of what is known, measured, beside the published formulas.")
-        .operands(Operand.one("WHICH", PAPERS, "opportunity-cost or gossip."))
+            "opportunity-cost: runs heavy-tailed jobs on six heterogeneous machines under the four"
+                + " published strategies and Mosey's own policies, and shows the published results"
+                + " for comparison.",
+            "gossip: measures the age of each node's load information about the other nodes, and"
+                + " compares it with the published formulas.")
+        .operands(Operand.one("WHICH", PAPERS, "The experiment: opportunity-cost or gossip."))
         .options(SCENARIOS, LIVE, STEPS, RunCommand.SEED)
         .does(PaperCommand::run);
   }
@@ -45,13 +47,14 @@ final class PaperCommand {
           .print(
               call.json()
                   ? Mosim.json(Page.of(lines)) + "\n"
-                  : "ages in steps of gossip, over "
+                  : "age of load information in gossip steps, measured over "
                       + steps
                       + " steps, seed "
                       + seed
                       + "\n"
                       + GossipPaper.table(lines)
-                      + "published: without the age that a report has when a window brings it\n");
+                      + "published: the paper's formula, which ignores how old a load report"
+                      + " already is on arrival\n");
       return 0;
     }
     int scenarios = (int) call.in().number(SCENARIOS, 3_000, 1, 1_000_000);
@@ -61,9 +64,9 @@ final class PaperCommand {
         .print(
             call.json()
                 ? Mosim.json(slowdowns) + "\n"
-                : "mean slowdown over the scenarios with the seeds from "
+                : "mean slowdown over all scenarios, starting at seed "
                     + seed
-                    + " on\n"
+                    + "\n"
                     + OpportunityPaper.table(slowdowns));
     return 0;
   }

@@ -13,18 +13,22 @@ final class ProtocolCommand {
   private static final long UPHEAVAL_MILLIS = 60_000;
   private static final double FAULTS_PER_NODE = 1.5;
 
-  private static final Option NODES = Option.value("--nodes", "N", "How many nodes (8).");
-  private static final Option SEEDS = Option.value("--seeds", "N", "How many clusters (1000).");
+  private static final Option NODES =
+      Option.value("--nodes", "N", "Simulate N nodes per cluster (default: 8).");
+  private static final Option SEEDS =
+      Option.value("--seeds", "N", "Simulate N clusters, one per seed (default: 1000).");
   private static final Option SEED =
-      Option.value("--seed", "S", "The first seed; the same seed, the same result (1).");
+      Option.value("--seed", "S", "Set the first random seed (default: 1).");
 
   private ProtocolCommand() {}
 
   static Command<SimulatorCall> command() {
     return Command.<SimulatorCall>named(
-            "protocol", "Leases, moves and recovery of whole clusters under faults")
+            "protocol", "Test leases, migration and recovery under faults")
         .details(
-            "Machines die, freeze and are cut off; the promises are checked after every event.")
+            "Simulates clusters whose machines crash, hang and lose their network connection, and"
+                + " checks the invariants after every event (for example, that no task runs twice"
+                + " at once).")
         .options(NODES, SEEDS, SEED)
         .does(ProtocolCommand::run);
   }
@@ -65,7 +69,7 @@ final class ProtocolCommand {
   private static Sum held(Fleet.Result result) {
     if (result.fault() != null) {
       throw new Violation(
-          "under seed "
+          "with seed "
               + result.seed()
               + ": "
               + result.fault()
@@ -88,8 +92,9 @@ final class ProtocolCommand {
 
   private static String text(Sum sum) {
     return """
-    %,d clusters of %d nodes (seeds %d to %d): %,d events, %,d jobs ended, %,d restarts and moves
-    no promise was broken\
+    %,d clusters of %d nodes (seeds %d to %d): %,d events, %,d jobs finished, \
+    %,d restarts and migrations
+    no invariant was violated\
     """
         .formatted(
             sum.seeds,

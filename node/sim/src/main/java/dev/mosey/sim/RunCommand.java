@@ -24,26 +24,30 @@ import java.util.TreeMap;
 
 /** {@code mosim run}: one workload under one policy, or under all of them. */
 final class RunCommand {
-  static final Option NODES = Option.value("--nodes", "N", "How many nodes (16).");
-  static final Option TUNES = Option.value("--tunes", "T=V,...", "Thresholds, by their names.");
-  static final Option SEED = Option.value("--seed", "S", "The same seed, the same result (1).");
+  static final Option NODES = Option.value("--nodes", "N", "Simulate N nodes (default: 16).");
+  static final Option TUNES =
+      Option.value("--tunes", "T=V,...", "Set tuning parameters, e.g. differential=0.5.");
+  static final Option SEED = Option.value("--seed", "S", "Set the random seed (default: 1).");
 
   private static final Option POLICY =
-      Option.value("--policy", "P", "Which policy (all of them).").of(Values.words(policies()));
-  private static final Option TASKS = Option.value("--tasks", "N", "How many tasks (1000).");
+      Option.value("--policy", "P", "Simulate only this policy (default: all).")
+          .of(Values.words(policies()));
+  private static final Option TASKS =
+      Option.value("--tasks", "N", "Simulate N tasks (default: 1000).");
   private static final Option TRACE =
-      Option.value("--trace", "FILE", "A recorded workload, exported from a history.")
+      Option.value("--trace", "FILE", "Replay a workload exported with 'mosq history --export'.")
           .of(Values.FILE);
   private static final Option SVG =
-      Option.value("--svg", "FILE", "A picture of the load of each node.").of(Values.FILE);
+      Option.value("--svg", "FILE", "Write a chart of each node's load to FILE; requires --policy.")
+          .of(Values.FILE);
   private static final Values WORKLOADS = Values.words(workloads());
 
   private RunCommand() {}
 
   static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named(
-            "run", "One workload under one policy, or under all of them")
-        .operands(Operand.maybe("WORKLOAD", WORKLOADS, "Which; poisson by default."))
+    return Command.<SimulatorCall>named("run", "Simulate one workload under one or all policies")
+        .operands(
+            Operand.maybe("WORKLOAD", WORKLOADS, "The workload to simulate (default: poisson)."))
         .options(POLICY, NODES, TASKS, SEED, TUNES, TRACE, SVG)
         .does(RunCommand::run);
   }
@@ -69,7 +73,7 @@ final class RunCommand {
     Map<String, String> tunes = tunes(in.text(TUNES, ""));
     String svg = in.text(SVG);
     if (svg != null && policy.equals("all")) {
-      throw Failure.usage("--svg draws one run", "name it with --policy");
+      throw Failure.usage("--svg requires a single policy", "choose one with --policy");
     }
     Traces.Trace trace = trace(in, nodes);
     List<Outcome> outcomes = new ArrayList<>();
@@ -87,8 +91,7 @@ final class RunCommand {
       call.out().println(heading(outcomes.getFirst()));
       call.out().print(table(outcomes));
       if (trace != null && trace.leftOut() > 0) {
-        call.out()
-            .println("left out: " + trace.leftOut() + " jobs of which no CPU time was recorded");
+        call.out().println("jobs skipped because no CPU time was recorded: " + trace.leftOut());
       }
     }
     return 0;
@@ -97,7 +100,7 @@ final class RunCommand {
   private static Traces.Trace trace(Parsed<SimulatorCall> in, int nodes) {
     String trace = in.text(TRACE);
     if (trace != null && !in.operands().isEmpty()) {
-      throw Failure.usage("--trace is a workload itself", "leave the other one away");
+      throw Failure.usage("cannot use both --trace and a WORKLOAD argument", "omit one of them");
     }
     return trace == null ? null : Traces.read(Path.of(trace), nodes);
   }
@@ -115,7 +118,8 @@ final class RunCommand {
       int equals = one.indexOf('=');
       if (equals < 1) {
         throw Failure.usage(
-            "--tunes: '" + one + "' is not NAME=VALUE", "as in --tunes differential=0.5");
+            "invalid value '" + one + "' for --tunes: expected NAME=VALUE",
+            "use the form --tunes differential=0.5");
       }
       tunes.put(one.substring(0, equals), one.substring(equals + 1));
     }
@@ -123,7 +127,8 @@ final class RunCommand {
     if (!refused.isEmpty()) {
       Map.Entry<String, String> first = refused.entrySet().iterator().next();
       throw Failure.usage(
-          "--tunes: " + first.getKey() + ": " + first.getValue(), "tune lists them all");
+          "--tunes: " + first.getKey() + ": " + first.getValue(),
+          "run 'tune' to list the tuning parameters");
     }
     return tunes;
   }
@@ -134,7 +139,7 @@ final class RunCommand {
     } catch (IOException failed) {
       throw Failure.usage(
           "cannot write " + file + ": " + failed.getClass().getSimpleName(),
-          "name a file in a folder that you may write to");
+          "specify a file in a writable directory");
     }
   }
 

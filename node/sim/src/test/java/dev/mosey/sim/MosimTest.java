@@ -51,7 +51,7 @@ class MosimTest {
   @Test
   void whatIsTypedWinsOverTheUsualFormat() {
     assertThat(run("json", "protocol --seeds 1 -o table".split(" "))).isZero();
-    assertThat(out.toString(StandardCharsets.UTF_8)).endsWith("no promise was broken\n");
+    assertThat(out.toString(StandardCharsets.UTF_8)).endsWith("no invariant was violated\n");
   }
 
   @Test
@@ -76,13 +76,13 @@ class MosimTest {
     "run nothing, was 'nothing'",
     "run poisson bursty, 'bursty' is too much",
     "run --policy best, was 'best'",
-    "run --tunes differential, not NAME=VALUE",
+    "run --tunes differential, expected NAME=VALUE",
     "run --tunes differential=-1, not a number",
     "run --trace /nonexistent/trace, /nonexistent/trace",
     "paper rock, was 'rock'",
     "compare --check fast, was 'fast'",
-    "compare bag --check threshold --seeds 1, two seeds or more",
-    "'compare bag --check static --policies static,random', to all baselines",
+    "compare bag --check threshold --seeds 1, at least two seeds",
+    "'compare bag --check static --policies static,random', requires all baseline policies",
     "curve --tune speed, speed: ",
     "curve --values 0;x, not a number",
     "curve scale, was 'scale'",
@@ -139,7 +139,7 @@ class MosimTest {
     assertThat(run((compare + fleeing).split(" "))).isEqualTo(1);
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("%!");
     assertThat(err.toString(StandardCharsets.UTF_8))
-        .startsWith("mosim: opportunity-cost is worse than static on heavy-memory beyond chance");
+        .startsWith("mosim: opportunity-cost is significantly worse than static on heavy-memory");
   }
 
   @Test
@@ -164,7 +164,7 @@ class MosimTest {
     assertThat(Files.readString(svg))
         .startsWith("<svg")
         .endsWith("</svg>\n")
-        .contains("tides", "makespan", "moves per task");
+        .contains("tides", "makespan", "migrations per task");
   }
 
   @Test
@@ -197,7 +197,7 @@ class MosimTest {
         .contains("2 nodes, 7 tasks")
         .as("the last long one was submitted 2.517 s after the first and used 1.741 s")
         .contains("4.26")
-        .contains("left out: 1 jobs");
+        .contains("no CPU time was recorded: 1\n");
     out.reset();
     String machines = "{\"machine\": \"gamma\", \"speed\": 2}\n";
     Files.writeString(day, machines + Files.readString(day));
@@ -209,10 +209,10 @@ class MosimTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a.1,alpha,yesterday,1|submitted 'yesterday' is not a time",
+        "a.1,alpha,yesterday,1|submitted 'yesterday' is not an ISO 8601 timestamp",
         "a.1,alpha,2026-11-23T03:40:51Z,much|cpu_seconds 'much' is not a number",
-        "a.1,alpha,2026-11-23T03:40:51Z|3 fields, the first line names 4",
-        "\"a.1,alpha|a quote is not closed",
+        "a.1,alpha,2026-11-23T03:40:51Z|3 fields, but the header has 4",
+        "\"a.1,alpha|unterminated quoted field",
       })
   void namesTheLineOfAHistoryThatIsWrong(String line, String message, @TempDir Path folder)
       throws IOException {

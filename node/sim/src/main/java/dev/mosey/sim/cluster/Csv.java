@@ -38,7 +38,7 @@ final class Csv {
     while (record.chars().filter(c -> c == '"').count() % 2 == 1) {
       String more = reader.readLine();
       if (more == null) {
-        throw new IllegalArgumentException("a quote is not closed");
+        throw new IllegalArgumentException("unterminated quoted field");
       }
       lines++;
       record.append('\n').append(more);

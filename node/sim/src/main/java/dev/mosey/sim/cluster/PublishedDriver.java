@@ -76,7 +76,7 @@ final class PublishedDriver implements Driver {
           case ENHANCED_PVM, ENHANCED_MOSIX -> cheapest(world.tasks.memoryMb(task)).number;
         };
     if (!world.start(task, machine, machine)) {
-      throw new Violation("there is no slot", world.nowMillis());
+      throw new Violation("no free slot for task " + task, world.nowMillis());
     }
   }
 

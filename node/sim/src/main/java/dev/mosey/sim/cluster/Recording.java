@@ -89,7 +89,7 @@ final class Recording {
     }
     if (node == null || !node.isNumber() || node.asDouble() < least || node.asDouble() > most) {
       throw new IllegalArgumentException(
-          name + (node == null ? " is missing" : " is not a number that can be"));
+          name + (node == null ? " is missing" : " is not a number in the allowed range"));
     }
     return node.asDouble();
   }
@@ -103,7 +103,7 @@ final class Recording {
       }
       if (fields.size() != heads.size()) {
         throw new IllegalArgumentException(
-            fields.size() + " fields, the first line names " + heads.size());
+            fields.size() + " fields, but the header has " + heads.size());
       }
       Map<String, String> job = new LinkedHashMap<>();
       for (int i = 0; i < heads.size(); i++) {
@@ -139,7 +139,8 @@ final class Recording {
     } catch (NumberFormatException notANumber) {
       // told below, as what is out of range
     }
-    throw new IllegalArgumentException(name + " '" + brief(text) + "' is not a number that can be");
+    throw new IllegalArgumentException(
+        name + " '" + brief(text) + "' is not a number from 0 to 1e9");
   }
 
   private static double time(String text) {
@@ -148,7 +149,7 @@ final class Recording {
       return time.getEpochSecond() + time.getNano() / 1e9;
     } catch (DateTimeException notATime) {
       throw new IllegalArgumentException(
-          "submitted '" + brief(String.valueOf(text)) + "' is not a time", notATime);
+          "submitted '" + brief(String.valueOf(text)) + "' is not an ISO 8601 timestamp", notATime);
     }
   }
 

@@ -45,18 +45,18 @@ public final class Traces {
     } catch (IOException | IllegalArgumentException wrong) {
       String why =
           wrong instanceof NoSuchFileException
-              ? "there is no such file"
+              ? "no such file"
               : String.valueOf(wrong.getMessage()).lines().findFirst().orElse("");
       int line = recording.line();
       throw Failure.usage(
           file + (line == 0 ? "" : ", line " + line) + ": " + why,
-          "it is what mosq history --export prints, or lines like {\"arrival\": 0.5, \"cpu\": 12,"
-              + " \"memory\": 100, \"home\": \"alpha\"}");
+          "use the output of 'mosq history --export', or JSON lines like {\"arrival\": 0.5,"
+              + " \"cpu\": 12, \"memory\": 100, \"home\": \"alpha\"}");
     }
     if (recording.tasks() == 0) {
       throw Failure.usage(
-          file + ": there is no task in it that used CPU time",
-          "mosq history --export prints what has ended");
+          file + ": no tasks with recorded CPU time",
+          "run 'mosq history --export' after some jobs have finished");
     }
     Scenario scenario = recording.scenario(String.valueOf(file.getFileName()), nodes);
     return new Trace(scenario, recording.leftOut());

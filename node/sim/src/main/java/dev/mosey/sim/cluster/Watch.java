@@ -47,7 +47,7 @@ final class Watch {
   void departed(int task, int machine, long now) {
     change(task, RUNNING, MOVING, now);
     if (places[task] != machine) {
-      throw new Violation(name(task) + " leaves a machine where it is not", now);
+      throw new Violation(name(task) + " left a machine that it was not running on", now);
     }
   }
 
@@ -65,7 +65,7 @@ final class Watch {
   void ended(int task, int machine, long now) {
     change(task, RUNNING, DONE, now);
     if (places[task] != machine) {
-      throw new Violation(name(task) + " ends on a machine where it is not", now);
+      throw new Violation(name(task) + " finished on a machine that it was not running on", now);
     }
   }
 
@@ -73,18 +73,27 @@ final class Watch {
   void decided(int task, long residentMillis, long residency, long age, long ageMax, long now) {
     if (incarnations[task] > 1 && residentMillis < residency) {
       throw new Violation(
-          name(task) + " is to move after " + residentMillis + " ms, within its residency", now);
+          name(task)
+              + " was chosen to migrate after "
+              + residentMillis
+              + " ms, within its residency time",
+          now);
     }
     if (age > ageMax) {
       throw new Violation(
-          name(task) + " is to move by a report that is " + age + " ms old: too old", now);
+          name(task)
+              + " was chosen to migrate based on a load report that is too old ("
+              + age
+              + " ms)",
+          now);
     }
   }
 
   private void grows(int task, int incarnation, long now) {
     if (incarnation <= incarnations[task]) {
       throw new Violation(
-          name(task) + " began incarnation " + incarnation + " after " + incarnations[task], now);
+          name(task) + " started attempt " + incarnation + " after attempt " + incarnations[task],
+          now);
     }
     incarnations[task] = incarnation;
   }
@@ -101,7 +110,8 @@ final class Watch {
   /** After every event. */
   void check(Machine[] machines, Machine touched, int moving, long now) {
     if (counts[MOVING] != moving) {
-      throw new Violation(counts[MOVING] + " processes are in moves, the model has " + moving, now);
+      throw new Violation(
+          counts[MOVING] + " tasks are migrating, but the model counts " + moving, now);
     }
     if (touched != null) {
       for (int place = 0; place < touched.running(); place++) {
@@ -127,7 +137,8 @@ final class Watch {
       }
     }
     if (found != counts[RUNNING]) {
-      throw new Violation(counts[RUNNING] + " processes run, " + found + " are found", now);
+      throw new Violation(
+          counts[RUNNING] + " tasks should be running, but " + found + " were found", now);
     }
   }
 
@@ -143,7 +154,7 @@ final class Watch {
   /** At the end: everything is done. */
   void finished(long now) {
     if (counts[DONE] != states.length) {
-      throw new Violation(states.length - counts[DONE] + " tasks never ended", now);
+      throw new Violation(states.length - counts[DONE] + " tasks never finished", now);
     }
   }
 

@@ -36,15 +36,15 @@ public final class Workloads {
       case "poisson" -> "Poisson arrivals at all nodes, exponential CPU demand, load 0.8";
       case "bursty" -> "bursts of 10 to 50 tasks at one node each, load 0.7";
       case "heavy-cpu" -> "Pareto CPU demand (1.1), 2 s to 1 h, load 0.7";
-      case "heavy-memory" -> "Pareto memory that nobody told, load 0.6";
-      case "memory-told" -> "the same, told at submission";
-      case "bag" -> "all tasks at once at one node, one slot a core";
+      case "heavy-memory" -> "Pareto memory demand, not declared at submission, load 0.6";
+      case "memory-told" -> "as heavy-memory, but declared at submission";
+      case "bag" -> "all tasks submitted at once on one node, one slot per core";
       case "unequal" -> "machines of 1 to 8 cores and speed 0.5 to 4, load 0.7";
       case "one-home" -> "all tasks submitted at one node, load 0.8";
-      case "tides" -> "load that rises to 1.4 and falls to 0.2 in turn";
-      case "failing" -> "lossy network, a partition, every fourth machine away for a while";
+      case "tides" -> "load alternating between 1.4 and 0.2";
+      case "failing" -> "lossy network, a partition, every fourth machine temporarily down";
       case "scale" -> "Poisson arrivals at every tenth node, mean 10 s of CPU, load 0.9";
-      default -> throw new IllegalArgumentException("no workload " + name);
+      default -> throw new IllegalArgumentException("no such workload: " + name);
     };
   }
 
@@ -84,7 +84,7 @@ public final class Workloads {
               THRASHING,
               Network.LOCAL,
               List.of());
-      default -> throw new IllegalArgumentException("no workload " + name);
+      default -> throw new IllegalArgumentException("no such workload: " + name);
     };
   }
 

@@ -42,7 +42,7 @@ final class Actions {
     actions.freezers();
     actions.crashes();
     if (world.time < world.profile.timeSteps) {
-      actions.add("all   ", "a step of time passes", Actions::timePasses);
+      actions.add("all   ", "time advances one step", Actions::timePasses);
     }
     return actions.actions;
   }
@@ -59,7 +59,7 @@ final class Actions {
     for (InFlight each : world.net) {
       actions.add(
           new Action(
-              () -> column(each.to()) + "gets " + describe(each),
+              () -> column(each.to()) + "receives " + describe(each),
               w -> {
                 w.consume(each);
                 deliver(w, each);
@@ -67,7 +67,7 @@ final class Actions {
       if (world.repeatsLeft > 0) {
         actions.add(
             new Action(
-                () -> column(each.to()) + "gets (once more later) " + describe(each),
+                () -> column(each.to()) + "receives (duplicate follows) " + describe(each),
                 w -> {
                   w.repeatsLeft--;
                   deliver(w, each);
@@ -76,7 +76,10 @@ final class Actions {
       if (world.homeCrashesLeft > 0 && each.message() instanceof Report) {
         actions.add(
             new Action(
-                () -> column(each.to()) + "fails to write, and restarts, on " + describe(each),
+                () ->
+                    column(each.to())
+                        + "fails a journal write and restarts after message "
+                        + describe(each),
                 w -> {
                   w.consume(each);
                   w.homeCrashesLeft--;
@@ -97,7 +100,7 @@ final class Actions {
           w.changeHost(each.to()).take(new GuestsInput.TakeImageIn(each.from(), m), w);
       case ImageTaken m -> w.changeHost(each.to()).take(new GuestsInput.ImageTakenIn(m), w);
       case OfferWithdrawn m -> w.changeHost(each.to()).take(new GuestsInput.OfferWithdrawnIn(m), w);
-      case Object other -> throw new IllegalStateException("nobody sends " + other);
+      case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 
@@ -110,14 +113,14 @@ final class Actions {
       add(column(name), "reports", w -> report(w, name));
     }
     if (!host.guests.all().isEmpty() || !host.guests.arrivals().isEmpty()) {
-      add(column(name), "looks at the clock", w -> tick(w, name));
+      add(column(name), "checks its timers", w -> tick(w, name));
     }
     for (Guest guest : host.guests.all()) {
       if (world.movesLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
         NodeName target = world.other(host).name;
         actions.add(
             new Action(
-                () -> column(name) + "is told to move " + guest.id() + " to " + target,
+                () -> column(name) + "is told to migrate " + guest.id() + " to " + target,
                 w -> {
                   w.movesLeft--;
                   w.changeHost(name)
@@ -232,7 +235,7 @@ final class Actions {
       }
     }
     if (placed && world.time > 0) {
-      add(column(world.home.name), "looks at the clock", Actions::homeTick);
+      add(column(world.home.name), "checks its timers", Actions::homeTick);
     }
   }
 
@@ -278,7 +281,7 @@ final class Actions {
         break;
       }
       if (element.frozen() == FrozenBy.HAND) {
-        add("user  ", "lets go on " + world.process(number), w -> thaw(w, number));
+        add("user  ", "resumes " + world.process(number), w -> thaw(w, number));
       } else if (world.freezesLeft > 0 && element.isPlaced() && !element.cancelled()) {
         add(
             "user  ",
@@ -294,7 +297,7 @@ final class Actions {
         if (world.freezesLeft > 0 && guest.phase() == Guest.Phase.RUNNING) {
           add(
               column(host.name),
-              "freezes " + guest.id() + " for its load",
+              "freezes " + guest.id() + " because of high load",
               w -> {
                 w.freezesLeft--;
                 w.changeHost(host.name).take(new GuestsInput.Freeze(guest.id(), FrozenBy.LOAD), w);
@@ -312,11 +315,11 @@ final class Actions {
   private void disk() {
     String home = column(world.home.name);
     if (world.home.isStalled()) {
-      add(home, "has written, at last", w -> w.changeHome().goesOn(w));
+      add(home, "completes the stalled write", w -> w.changeHome().goesOn(w));
     } else if (world.stallsLeft > 0) {
       add(
           home,
-          "has a disk that stalls",
+          "stalls on a disk write",
           w -> {
             w.stallsLeft--;
             w.changeHome().stalls();
@@ -325,7 +328,7 @@ final class Actions {
     if (world.homeCrashesLeft > 0 && world.home.unwritten() != null) {
       add(
           home,
-          "dies as it has written",
+          "crashes right after a write",
           w -> {
             w.homeCrashesLeft--;
             w.changeHome().restartAfterWrite(w, w.opener());
@@ -349,7 +352,7 @@ final class Actions {
       for (String image : world.home.images) {
         add(
             column(world.home.name),
-            "finds a checkpoint damaged on its disk",
+            "finds a corrupt checkpoint on disk",
             w -> {
               w.rotsLeft--;
               w.changeHome().images.remove(image);
@@ -361,7 +364,7 @@ final class Actions {
         NodeName name = host.name;
         add(
             column(name),
-            "is killed and comes back in a new session",
+            "is killed and restarts with a new session",
             w -> {
               w.hostCrashesLeft--;
               w.changeHost(name).restart(w);
@@ -389,7 +392,7 @@ final class Actions {
     if (world.handOversLeft > 0 && !host.guests.handsOver()) {
       add(
           column(name),
-          "is to restart",
+          "is asked to restart",
           w -> {
             w.handOversLeft--;
             w.changeHost(name)
@@ -397,7 +400,7 @@ final class Actions {
           });
     }
     if (host.mayHandOver()) {
-      add(column(name), "hands its bodies to a new daemon", w -> handOver(w, name));
+      add(column(name), "hands its tasks over to a new daemon", w -> handOver(w, name));
     }
   }
 

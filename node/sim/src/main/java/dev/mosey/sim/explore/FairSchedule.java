@@ -30,11 +30,11 @@ final class FairSchedule {
   static void check(ExploredState from) {
     FairSchedule schedule = new FairSchedule(from);
     schedule.world.changeHome().goesOn(schedule.world);
-    schedule.until(schedule::isFrozen, "does not come to be frozen");
+    schedule.until(schedule::isFrozen, "was not frozen");
     schedule.thaw();
-    schedule.until(schedule::runs, "does not come to run, or a move does not end");
+    schedule.until(schedule::runs, "did not start, or a migration did not complete");
     schedule.endAll();
-    schedule.until(schedule::isOver, "does not end, or is not forgotten");
+    schedule.until(schedule::isOver, "did not finish, or was not cleaned up");
   }
 
   private interface Goal {
@@ -49,7 +49,7 @@ final class FairSchedule {
       round(round);
     }
     throw new BrokenPromise(
-        "with all faults over, within " + ROUNDS_MAX + " rounds something " + failure);
+        "within " + ROUNDS_MAX + " rounds after the last fault, a task " + failure);
   }
 
   private void round(int round) {

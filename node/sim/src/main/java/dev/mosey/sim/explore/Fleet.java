@@ -155,7 +155,7 @@ public final class Fleet implements ModelEnvironment {
     long patience = time + FAIR_MILLIS;
     while (!isOver()) {
       if (time > patience) {
-        throw new BrokenPromise("with all faults over something does not end: " + check.unended());
+        throw new BrokenPromise("tasks did not finish after the last fault: " + check.unended());
       }
       runUntil(time + 1_000);
     }
@@ -317,7 +317,7 @@ public final class Fleet implements ModelEnvironment {
 
   void handOverIfReady(FleetNode node) {
     if (node.acts() && node.host.mayHandOver()) {
-      note(node.name.value(), "hands over");
+      note(node.name.value(), "hands its tasks over to a new daemon");
       node.host.handOver(this);
       if (node.home != null) {
         node.home.restart(this, node.host.id());
@@ -404,7 +404,7 @@ public final class Fleet implements ModelEnvironment {
       case TakeImage m -> take(node, new GuestsInput.TakeImageIn(sent.from(), m));
       case ImageTaken m -> take(node, new GuestsInput.ImageTakenIn(m));
       case OfferWithdrawn m -> take(node, new GuestsInput.OfferWithdrawnIn(m));
-      case Object other -> throw new IllegalStateException("nobody sends " + other);
+      case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 

@@ -34,7 +34,7 @@ final class FleetCheck {
     Set<ProcessId> now = new HashSet<>();
     for (ModelBody body : node.host.bodies) {
       if (body.counts() && !now.add(body.id())) {
-        throw new BrokenPromise("two incarnations of " + body.id() + " run at " + node.name);
+        throw new BrokenPromise("two attempts of " + body.id() + " are running on " + node.name);
       }
     }
     for (ProcessId gone : here.getOrDefault(node.name, Set.of())) {
@@ -73,7 +73,7 @@ final class FleetCheck {
       }
     }
     if (running > 1) {
-      throw new BrokenPromise("two incarnations of " + id + " run");
+      throw new BrokenPromise("two attempts of " + id + " are running");
     }
   }
 
@@ -87,7 +87,12 @@ final class FleetCheck {
             && element.incarnation() == body.incarnation();
     if (!owned) {
       throw new BrokenPromise(
-          body.id() + "/" + body.incarnation() + " runs at " + node.host.id() + ", not its owner");
+          body.id()
+              + "/"
+              + body.incarnation()
+              + " runs on "
+              + node.host.id()
+              + ", which is not its assigned host");
     }
   }
 
@@ -99,7 +104,7 @@ final class FleetCheck {
       if (guest.incarnation() > given
           && !home.isOfLostBooks(guest.id().job(), guest.incarnation())) {
         throw new BrokenPromise(
-            node.name + " has an incarnation of " + guest.id() + " not given out");
+            node.name + " has an attempt of " + guest.id() + " that the home node never issued");
       }
     }
   }
@@ -115,7 +120,7 @@ final class FleetCheck {
             .forEach(job -> left.add(node.name + "." + job.number() + ": " + job.element(0)));
       }
     }
-    return left.size() + " such: " + String.join("; ", left.subList(0, Math.min(3, left.size())));
+    return left.size() + " left: " + String.join("; ", left.subList(0, Math.min(3, left.size())));
   }
 
   /** Every job that was acknowledged is in its books, or was in some that are lost. */
@@ -126,7 +131,7 @@ final class FleetCheck {
     }
     if (kept != fleet.submitted()) {
       throw new BrokenPromise(
-          fleet.submitted() + " jobs were acknowledged, the books have " + kept);
+          fleet.submitted() + " jobs were acknowledged, but the job records contain " + kept);
     }
   }
 }

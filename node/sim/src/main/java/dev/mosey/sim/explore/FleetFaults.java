@@ -141,7 +141,7 @@ final class FleetFaults {
           // Of two backups that are brought back, the second must know of the first.
           boolean last = node.home.books().id().epoch() == epoch;
           if (last && node.acts() && fleet.time() < end) {
-            fleet.note(node.name.value(), "dies, and will come back with its backup");
+            fleet.note(node.name.value(), "crashes and will be restored from its backup");
             node.backup = backup;
             kill(node, 1_000, false);
           }

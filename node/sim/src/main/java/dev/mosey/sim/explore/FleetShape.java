@@ -31,10 +31,12 @@ public record FleetShape(
 
   public FleetShape {
     if (nodes < 2 || nodes > 10_000 || homes < 1 || homes > nodes || slots < 1 || jobs < 1) {
-      throw new IllegalArgumentException("2 to 10000 nodes, 1 to as many homes, slots and jobs");
+      throw new IllegalArgumentException(
+          "expected 2 to 10000 nodes, at least one home node (at most all nodes), and at least one"
+              + " slot and one job");
     }
     if (joining < 0 || joining > nodes - homes) {
-      throw new IllegalArgumentException("only nodes that are no homes join later");
+      throw new IllegalArgumentException("only nodes that are not home nodes can join later");
     }
   }
 

@@ -43,7 +43,7 @@ final class FleetUsers {
     if (!running.isEmpty() && random.nextInt(3) > 0) {
       Guest guest = running.get(random.nextInt(running.size()));
       boolean freezes = random.nextInt(5) == 0;
-      fleet.note(node.name.value(), (freezes ? "freezes " : "moves to " + target + " ") + guest);
+      fleet.note(node.name.value(), (freezes ? "freezes " : "migrates to " + target + " ") + guest);
       fleet.take(
           node,
           freezes

@@ -185,7 +185,8 @@ final class HomeNode {
   void restart(ModelEnvironment ground, HostId by) {
     Books replayed = replay(ground);
     if (machine != null && unwritten == null && !replayed.equals(books())) {
-      throw new BrokenPromise("the journal gives other books than there were before the restart");
+      throw new BrokenPromise(
+          "the job records replayed from the journal differ from those before the restart");
     }
     open(replayed, false, ground, by);
   }
@@ -277,29 +278,29 @@ final class HomeNode {
     switch (event) {
       case BooksEvent.Submitted e -> {
         if (lost.containsKey(e.job())) {
-          throw new BrokenPromise("the number of a job was given out twice");
+          throw new BrokenPromise("a job number was issued twice");
         }
       }
       case BooksEvent.Placed e -> {
         Known known = before.get(e.job());
         if (known.cancelled || known.ended) {
-          throw new BrokenPromise("a cancelled or ended process was placed again");
+          throw new BrokenPromise("a cancelled or finished task was placed again");
         }
         if (known.frozen) {
-          throw new BrokenPromise("a frozen process was placed before somebody let it go on");
+          throw new BrokenPromise("a frozen task was placed before it was resumed");
         }
         if (known.host != null) {
-          throw new BrokenPromise("a process was placed that is with a host");
+          throw new BrokenPromise("a task that already has a host was placed again");
         }
         before.put(e.job(), given(known, e.incarnation(), e.host()));
       }
       case BooksEvent.Moved e -> {
         Known known = before.get(e.job());
         if (known.cancelled || known.ended) {
-          throw new BrokenPromise("a cancelled or ended process was moved");
+          throw new BrokenPromise("a cancelled or finished task was migrated");
         }
         if (!e.from().equals(known.host)) {
-          throw new BrokenPromise("a process was moved from where it was not");
+          throw new BrokenPromise("a task was migrated from a node that was not its host");
         }
         before.put(e.job(), given(known, e.incarnation(), e.to()));
       }
@@ -317,10 +318,10 @@ final class HomeNode {
       case BooksEvent.Ended e -> {
         Known known = before.get(e.job());
         if (known.ended) {
-          throw new BrokenPromise("a process ended twice");
+          throw new BrokenPromise("a task finished twice");
         }
         if (known.cancelled && e.outcome() != Outcome.CANCELLED) {
-          throw new BrokenPromise("a cancelled process ended as " + e.outcome());
+          throw new BrokenPromise("a cancelled task finished as " + e.outcome());
         }
         before.put(e.job(), new Known(known.incarnation, null, known.cancelled, true, false));
       }
@@ -336,7 +337,7 @@ final class HomeNode {
 
   private static Known given(Known known, int incarnation, HostId host) {
     if (incarnation <= known.incarnation) {
-      throw new BrokenPromise("an incarnation was given out twice");
+      throw new BrokenPromise("an attempt number was issued twice");
     }
     return new Known(incarnation, host, known.cancelled, known.ended, known.frozen);
   }
@@ -348,7 +349,8 @@ final class HomeNode {
     boolean waitedFor =
         element != null && element.isPlaced() && element.incarnation() == guest.incarnation();
     if (waitedFor && !isOfLostBooks(job.number(), guest.incarnation())) {
-      throw new BrokenPromise("a host dropped an end that the home had not recorded");
+      throw new BrokenPromise(
+          "a host discarded an exit status that the home node had not recorded");
     }
   }
 }

@@ -27,11 +27,11 @@ final class Invariants {
         guests(job, host);
       }
       if (running > 1) {
-        throw new BrokenPromise("two incarnations of " + world.process(job.number()) + " run");
+        throw new BrokenPromise("two attempts of " + world.process(job.number()) + " are running");
       }
     }
     if (world.home.books().jobs().size() != world.profile.processes) {
-      throw new BrokenPromise("a job that was acknowledged is lost");
+      throw new BrokenPromise("an acknowledged job was lost");
     }
   }
 
@@ -49,11 +49,11 @@ final class Invariants {
           body.id()
               + "/"
               + body.incarnation()
-              + " runs at "
+              + " runs on "
               + host.id()
-              + ", but the books say "
+              + ", but the job records say "
               + (element == null
-                  ? "nothing of it"
+                  ? "nothing about it"
                   : element.phase() + " " + element.host() + " /" + element.incarnation()));
     }
   }
@@ -65,11 +65,11 @@ final class Invariants {
         element != null ? element.incarnation() : job.isEnded() ? job.ending(0).incarnation() : 0;
     for (Guest guest : host.guests.all()) {
       if (guest.id().job() == job.number() && guest.incarnation() > given) {
-        throw new BrokenPromise(host.id() + " has an incarnation that the home has not given out");
+        throw new BrokenPromise(host.id() + " has an attempt that the home node never issued");
       }
       ModelBody body = host.body(guest.id(), guest.incarnation());
       if (guest.phase() == Guest.Phase.FROZEN && body != null && !body.paused()) {
-        throw new BrokenPromise(guest.id() + " is frozen at " + host.id() + " and runs");
+        throw new BrokenPromise(guest.id() + " is frozen on " + host.id() + " but still running");
       }
     }
   }

@@ -33,7 +33,7 @@ record MessageCanon(
         number.accept(m.failed() == null ? 0 : 1);
       }
       case OfferWithdrawn m -> attempt(15, m.id(), m.incarnation(), m.move());
-      case Object other -> throw new IllegalStateException("nobody sends " + other);
+      case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
 

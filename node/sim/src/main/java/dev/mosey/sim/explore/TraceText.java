@@ -24,33 +24,33 @@ final class TraceText {
       case Orders m ->
           "orders %d.%d for %s, answer to %d: %s"
               .formatted(m.books().opening(), m.seq(), m.to(), m.answers(), orders(m.orders()));
-      case Offer m -> "offer of " + m.id() + "/" + m.incarnation() + ", move " + m.move();
+      case Offer m -> "offer of " + m.id() + "/" + m.incarnation() + ", migration " + m.move();
       case OfferAnswer m ->
           (m.declined() == null ? "yes" : "no")
               + " to the offer of "
               + m.id()
               + "/"
               + m.incarnation()
-              + ", move "
+              + ", migration "
               + m.move();
-      case TakeImage m -> "image of " + m.id() + "/" + m.incarnation() + ", move " + m.move();
+      case TakeImage m -> "image of " + m.id() + "/" + m.incarnation() + ", migration " + m.move();
       case ImageTaken m ->
           "image of "
               + m.id()
               + "/"
               + m.incarnation()
               + (m.failed() == null ? " taken" : " not taken")
-              + ", move "
+              + ", migration "
               + m.move();
       case OfferWithdrawn m ->
-          "offer of " + m.id() + "/" + m.incarnation() + " withdrawn, move " + m.move();
+          "offer of " + m.id() + "/" + m.incarnation() + " withdrawn, migration " + m.move();
       case WireMessage other -> other.getClass().getSimpleName();
     };
   }
 
   static String of(GuestsInput input) {
     return input instanceof GuestsInput.BodyEnded e
-        ? e.id() + "/" + e.incarnation() + " ended with " + e.exit().shellStatus()
+        ? e.id() + "/" + e.incarnation() + " exited with " + e.exit().shellStatus()
         : input.getClass().getSimpleName();
   }
 
@@ -64,10 +64,10 @@ final class TraceText {
     return switch (state) {
       case GuestState.Preparing() -> "preparing";
       case GuestState.Running running -> "running";
-      case GuestState.AsksToMove asks -> "asks to move to " + asks.target();
+      case GuestState.AsksToMove asks -> "asks to migrate to " + asks.target();
       case GuestState.Left left -> "left: " + left.why();
       case GuestState.Refused refused -> "refused: " + refused.code();
-      case GuestState.Ended ended -> "ended with " + ended.exit().shellStatus();
+      case GuestState.Ended ended -> "exited with " + ended.exit().shellStatus();
     };
   }
 

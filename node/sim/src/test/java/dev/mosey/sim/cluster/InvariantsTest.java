@@ -45,8 +45,8 @@ class InvariantsTest {
   @ParameterizedTest(name = "{0}")
   @CsvSource({
     "TWO_PLACES, but should not",
-    "LOST, are in moves",
-    "SAME_INCARNATION, began incarnation"
+    "LOST, tasks are migrating",
+    "SAME_INCARNATION, started attempt"
   })
   void noticeABrokenModel(ModelFault fault, String message) {
     assertThatThrownBy(() -> run(new Restless(peer -> true, 5_000), fault))

@@ -82,7 +82,7 @@ class ExplorerTest {
   @Test
   void suchWalksFindARestartedHomeThatDoesNotWait() {
     assertThat(walk(Profiles.HOME_RESTART.under(new Rules(true, true, false))).fault())
-        .contains("runs at");
+        .contains("runs on");
   }
 
   @Test
@@ -123,18 +123,21 @@ class ExplorerTest {
 
   @Test
   void findsTheFaultWhenTheLeaseIsSwitchedOff() {
-    isFoundWithout(new Rules(false, true, true), "h.1/1 runs at a#1, but the books say WAITING");
+    isFoundWithout(
+        new Rules(false, true, true), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   @Tag("long")
   void findsTheFaultWhenTheSourceResumesByTimeOut() {
-    isFoundWithout(new Rules(true, false, true), "h.1/1 runs at a#1, but the books say PLACED b#1");
+    isFoundWithout(
+        new Rules(true, false, true), "h.1/1 runs on a#1, but the job records say PLACED b#1");
   }
 
   @Test
   void findsTheFaultWhenARestartedHomeDoesNotWait() {
-    isFoundWithout(new Rules(true, true, false), "h.1/1 runs at a#1, but the books say WAITING");
+    isFoundWithout(
+        new Rules(true, true, false), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
@@ -142,7 +145,7 @@ class ExplorerTest {
     Rules rules = new Rules(true, true, true, false);
     Explorer.Result result = Explorer.explore(Profiles.STALL.under(rules));
     System.out.println(result.describe("without"));
-    assertThat(result.fault()).contains("runs at a#1, but the books say");
+    assertThat(result.fault()).contains("runs on a#1, but the job records say");
   }
 
   @Test

@@ -62,7 +62,8 @@ class _Pickler(pickle.Pickler):
             return importlib.import_module, (thing.__name__,)
         if isinstance(thing, type) and thing.__module__ == "__main__" and not _script():
             raise pickle.PicklingError(
-                f"the class {thing.__qualname__} was typed at a prompt: put it into a file"
+                f"cannot pickle class {thing.__qualname__}, which was defined interactively: "
+                "define it in a file"
             )
         return NotImplemented
 
@@ -87,8 +88,8 @@ def _dumps(thing: Any) -> bytes:
         _Pickler(buffer, pickle.DEFAULT_PROTOCOL).dump(thing)
     except (TypeError, AttributeError, pickle.PicklingError) as error:
         raise pickle.PicklingError(
-            f"this can't be sent to another process: {error}. "
-            "Open files, locks, connections and generators exist only where they were made"
+            f"cannot send this object to another process: {error}. "
+            "Open files, locks, connections and generators cannot be pickled"
         ) from error
     return buffer.getvalue()
 
@@ -157,9 +158,9 @@ def _function(
 ) -> types.FunctionType:
     if magic != importlib.util.MAGIC_NUMBER:
         raise Error(
-            f"{name} was sent as the code of another Python, and "
-            f"{os.environ.get('MOSEY_HOST', 'this machine')} has {sys.version.split()[0]}. Put it "
-            "into a module of its own, or name the same Python for all: Executor(python=...)"
+            f"{name} was compiled by a different Python version; "
+            f"{os.environ.get('MOSEY_HOST', 'this machine')} has {sys.version.split()[0]}. Move "
+            "the function to a module, or use the same Python everywhere: Executor(python=...)"
         )
     known = vars(importlib.import_module(home) if home else _main())
     known.setdefault("__builtins__", __builtins__)  # Python 3.9 adds them only for exec
@@ -259,8 +260,8 @@ def _not_here(name: str) -> Any:
 
     def refuse(*_: Any, **__: Any) -> None:
         raise RuntimeError(
-            f"mosey.{name} can't be used on the machine that runs a function. If your script was "
-            "only read again there, for a class of it, put what it starts with below "
+            f"cannot use mosey.{name} inside a remote function. If your script was imported on the "
+            "remote node to load one of its classes, put its top-level code under "
             "if __name__ == '__main__':"
         )
 
@@ -460,7 +461,7 @@ class Executor(concurrent.futures.Executor):
         try:
             self._node.json("POST", f"jobs/{job}/cancel")
         except Error as error:
-            warnings.warn(f"{job} may go on: {error}", stacklevel=2)
+            warnings.warn(f"cannot cancel {job}, which may still be running: {error}", stacklevel=2)
         finally:
             self._node.close()
 
@@ -510,7 +511,7 @@ class Executor(concurrent.futures.Executor):
     def _give_back(self, calls: list[_Call]) -> None:
         if self._stop.is_set():
             for call in calls:
-                _fail(call, Ended("it was cancelled"))
+                _fail(call, Ended("the call was cancelled"))
             return
         with self._lock:
             self._waiting.extendleft(reversed(calls))
@@ -603,8 +604,8 @@ class Executor(concurrent.futures.Executor):
             self._seconds = took / len(answers) + 1e-7
             if left:
                 warnings.warn(
-                    f"{place} left {', '.join(left[:5])} in a folder of its own, which is gone: "
-                    "return what you need, or name a shared directory: Executor(cwd=...)",
+                    f"{place} left {', '.join(left[:5])} in a temporary directory, now deleted: "
+                    "return the data, or use a shared directory with Executor(cwd=...)",
                     stacklevel=2,
                 )
             self._give_back(calls[len(answers) :])
@@ -618,9 +619,9 @@ class Executor(concurrent.futures.Executor):
             for call in rest:
                 _fail(call, Ended(f"{view['id']} was {view['state']}"))
         elif data is None:
-            self._break(rest, f"Python did not start in {place}: {why}{last}")
+            self._break(rest, f"Python failed to start in {place}: {why}{last}")
         elif rest:
-            _fail(rest[0], Ended(f"the interpreter ended in {place}: {why}{last}"))
+            _fail(rest[0], Ended(f"the Python interpreter exited in {place}: {why}{last}"))
             self._give_back(rest[1:])
 
     def _break(self, calls: list[_Call], why: str) -> None:
@@ -679,7 +680,7 @@ def _answer(call: _Call, kind: int, content: memoryview, place: str, alone: bool
         return
     raised, trace = result
     if alone and isinstance(raised, FileNotFoundError):
-        trace += "It ran in a folder of its own: name its files in Executor(files=[...]).\n"
+        trace += "The call ran in a temporary directory: list its inputs in Executor(files=[...]).\n"
     raised.__cause__ = _Trace(f"{place}:\n{trace}")
     call.future.set_exception(raised)
 
@@ -696,7 +697,7 @@ def _megabytes(memory: int | str) -> float:
     try:
         return float(text) if factor is None else float(text[:-1]) * factor
     except ValueError:
-        raise ValueError(f"memory is like 200 (MB) or '2G', was {memory!r}") from None
+        raise ValueError(f"invalid memory {memory!r}: expected e.g. 200 (MB) or '2G'") from None
 
 
 def _is_text(value: str) -> bool:
@@ -733,7 +734,7 @@ class _Archive:
                 _add(archive, "mosey.py", __file__, file.read().split("\n# ---- Only")[0])
             start = (
                 "import sys\n"
-                "if sys.version_info < (3, 9): sys.exit('Python 3.9 or later is needed, this is '"
+                "if sys.version_info < (3, 9): sys.exit('Python 3.9 or later is required, found '"
                 " + sys.version.split()[0])\n"
                 "import mosey\nmosey._work()\n"
             )
@@ -797,9 +798,9 @@ def _named(files: Iterable[str]) -> Iterator[tuple[str, str]]:
         path = os.path.normpath(given)
         name = os.path.basename(path) if os.path.isabs(path) else path
         if name.startswith(".."):
-            raise ValueError(f"{given!r} has no name in the function's folder: give it whole")
+            raise ValueError(f"{given!r} is outside the current directory: use an absolute path")
         if not os.path.exists(path):
-            raise FileNotFoundError(f"there is no file {given!r}")
+            raise FileNotFoundError(f"no such file: {given!r}")
         if not os.path.isdir(path):
             yield name, path
         for folder, _, inner in os.walk(path):
@@ -821,7 +822,7 @@ class _Node:
         self.named = bool(urls)
         self._urls = [_address(url.strip()) for url in found or [_USUAL] if url.strip()]
         if not self._urls:
-            raise Error(f"{urls!r} names no node: it is like {_USUAL}")
+            raise Error(f"no node address in {urls!r}: expected a URL such as {_USUAL}")
         self._mine = threading.local()
         self._kept: set[str] = set()
         self._said = False
@@ -859,7 +860,7 @@ class _Node:
                     login.connect(path)
                     peer = login.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
                     if int.from_bytes(peer[4:8], sys.byteorder) != 0:
-                        raise Error(f"{path} is not root's: it is no node of this machine")
+                        raise Error(f"cannot log in through {path}: its listener is not root")
                     login.sendall(f"{_LOGIN_SECONDS}\n".encode())
                     with login.makefile("rb") as answer:
                         self._pass = json.loads(answer.read())
@@ -882,8 +883,8 @@ class _Node:
         known = None if token else self._log_in()
         if not token and not known:
             raise Error(
-                f"there is no cluster's key in {self._keys}: mosixd start makes one, "
-                "moskey join brings one from another machine"
+                f"no cluster key in {self._keys}: run 'mosixd start' to create one, "
+                "or 'moskey join' to copy one from another machine"
             )
         return token or str(known["token"])
 
@@ -891,8 +892,8 @@ class _Node:
         host, port = address.hostname or "", address.port or 7626
         if (self._guessed or self._pass) and _is_somebody_elses(port):
             raise Error(
-                f"no node of yours runs, and {address.geturl()} is another user's. "
-                "mosixd start starts one"
+                f"you have no running node, and {address.geturl()} belongs to another user. "
+                "Run 'mosixd start' to start one"
             )
         if address.scheme == "http":
             return http.client.HTTPConnection(host, port, timeout=self._timeout + _WAIT)
@@ -909,7 +910,7 @@ class _Node:
             shown = connection.sock.getpeercert(binary_form=True)
             if hashlib.sha256(shown).hexdigest() != named:
                 connection.close()
-                raise Error(f"{address.geturl()} belongs to another cluster than the token")
+                raise Error(f"{address.geturl()} is not in the cluster that issued the token")
             return connection
         changing = os.path.join(self._keys, "changing")
         others = os.listdir(changing) if os.path.isdir(changing) else []
@@ -967,8 +968,8 @@ class _Node:
             if not patient or self._stop.is_set():
                 why = "; ".join(failures)
                 raise Error(
-                    f"no node could be reached ({why}). mosixd status shows yours; "
-                    "one that other machines reach speaks https"
+                    f"no node is reachable ({why}). Run 'mosixd status' to list your nodes; "
+                    "use https for a node that accepts remote connections"
                 )
             if time.monotonic() - begun > _QUIET and not self._said:
                 self._said = True
@@ -1012,7 +1013,7 @@ def _certificate(token: str) -> str | None:
 def _address(url: str) -> urllib.parse.SplitResult:
     address = urllib.parse.urlsplit(url if "://" in url else "http://" + url)
     if address.scheme not in ("http", "https") or not address.hostname:
-        raise Error(f"{url!r} is not the address of a node: it is like {_USUAL}")
+        raise Error(f"invalid node address {url!r}: expected a URL such as {_USUAL}")
     return address
 
 

@@ -76,7 +76,7 @@ static bool restore_wipe_on_fork(const struct range *range) {
 
 const char *attributes_restore(void) {
   EACH(range, wiped_on_fork) {
-    if (!restore_wipe_on_fork(range)) return "the job's wipe-on-fork memory cannot be restored";
+    if (!restore_wipe_on_fork(range)) return "cannot restore the job's MADV_WIPEONFORK memory";
   }
   EACH(each, threads) {
     /* This fails if the machine has none of the CPUs. The thread then runs on any. */

@@ -22,8 +22,8 @@ const char *clocks_restore(const struct image *image) {
     monotonic_offset = image->monotonic_ns - now_ns(CLOCK_MONOTONIC);
     boottime_offset = image->boottime_ns - now_ns(CLOCK_BOOTTIME);
   }
-  if (unshare(CLONE_NEWTIME) < 0) return "a clock of its own";
-  return write_offset("monotonic", monotonic_offset) && write_offset("boottime", boottime_offset) ? NULL : "setting its clock";
+  if (unshare(CLONE_NEWTIME) < 0) return "cannot create a time namespace for the job";
+  return write_offset("monotonic", monotonic_offset) && write_offset("boottime", boottime_offset) ? NULL : "cannot set the clocks of the job's time namespace";
 }
 
 void clocks_save(struct image *image) {

@@ -192,15 +192,15 @@ const char *deleted_files_obstacle(const struct snapshot *snapshot) {
 static const char *replace_all(const struct snapshot *snapshot) {
   /* All copies are made first, so that a full /dev/shm leaves the processes as they were. */
   EACH(mapping, snapshot->mappings) {
-    if (needs_replacement(mapping) && !prepare(mapping, snapshot)) return format("the deleted file %s cannot be copied", mapping->path);
+    if (needs_replacement(mapping) && !prepare(mapping, snapshot)) return format("cannot copy the deleted file %s, which the job still uses", mapping->path);
   }
   EACH(mapping, snapshot->mappings) {
-    if (needs_replacement(mapping) && !switch_mapping(mapping)) return format("the deleted file %s cannot be replaced", mapping->path);
+    if (needs_replacement(mapping) && !switch_mapping(mapping)) return format("cannot switch the job from the deleted file %s to its replacement", mapping->path);
   }
   EACH(descriptor, snapshot->descriptors) {
     const struct replacement *replacement = replacement_of(descriptor->file.st_dev, descriptor->file.st_ino);
     if (replacement && replacement->is_copy && !switch_descriptor(descriptor, replacement->path))
-      return format("the deleted file %s cannot be replaced", descriptor->path);
+      return format("cannot switch the job from the deleted file %s to its replacement", descriptor->path);
   }
   return NULL;
 }

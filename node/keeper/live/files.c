@@ -211,12 +211,12 @@ static bool is_equal_copy(const struct record *record, const struct stat *file, 
 static const char *check(struct record *record, const char *directory, bool *is_stale) {
   struct stat file;
   if (libraries_is_redirected(record->path)) return NULL;
-  if (!fresh_stat(record->path, &file)) return format("the job uses %s, which cannot be opened here: %s", record->path, strerror(errno));
+  if (!fresh_stat(record->path, &file)) return format("the job uses %s, which cannot be opened on this node: %s", record->path, strerror(errno));
   /* The working directory is known to be shared, even where a file system invents its own inode numbers. */
   bool is_same_file = record->is_legacy || file.st_ino == record->inode || (directory && is_below(record->path, directory));
   bool looks_unchanged = file.st_size == record->size && is_same_time(nanos(file.st_mtim), record->modified_ns);
-  if (record->use == LISTED) return is_same_file ? NULL : format("%s is not the directory that the job was using", record->path);
-  if (!is_same_file) return is_equal_copy(record, &file, looks_unchanged) ? NULL : format("%s is not the file that the job was using", record->path);
+  if (record->use == LISTED) return is_same_file ? NULL : format("%s on this node is not the directory that the job was using", record->path);
+  if (!is_same_file) return is_equal_copy(record, &file, looks_unchanged) ? NULL : format("%s on this node is not the file that the job was using", record->path);
   if (looks_unchanged && record->use != MAPPED_WRITABLE && (record->is_legacy || record->use <= READ)) return NULL;
   bool is_unchanged = looks_unchanged && (record->hash == NO_HASH || has_same_content(record, &file));
   if (is_unchanged || tolerates_change(record, &file)) return NULL;
@@ -232,7 +232,7 @@ const char *files_restore(const char *directory, bool *is_stale) {
   /* Nothing is cut back unless every file has passed. */
   EACH(record, records) {
     if (!why && record->must_truncate && truncate(record->path, record->size) < 0)
-      why = format("%s cannot be cut back to its size at the checkpoint: %s", record->path, strerror(errno));
+      why = format("cannot truncate %s to its size at the checkpoint: %s", record->path, strerror(errno));
   }
   forget_records();
   return why;

@@ -136,21 +136,21 @@ bool copy_file(const char *from, const char *to) {
 
 /* ---- what CRIU said ---- */
 
-static const char EXTERNAL_SOCKET[] = "it uses an external socket";
+static const char EXTERNAL_SOCKET[] = "the job uses an external socket";
 
 /* In a user's words, or what it said itself; its first error tells most. */
 static const char *reason(const char *log, const char *otherwise) {
   static const struct {
     const char *part, *words;
-  } known[] = {{"Connected TCP socket", "it has an open network connection"},
-               {"opt: Operation not supported", "it uses the network, and this kernel wants CRIU 4.2 for that"},
-               {"send_fds failed", "it uses io_uring"},
+  } known[] = {{"Connected TCP socket", "the job has an open network connection"},
+               {"opt: Operation not supported", "the job uses network sockets, which need CRIU 4.2 or later on this kernel"},
+               {"send_fds failed", "the job uses io_uring"},
                {"External socket is used", EXTERNAL_SOCKET},
                {"half of stream unix", EXTERNAL_SOCKET},
                {"No space left", "the disk is full"},
-               {"ghost file", "it has deleted a large file that it still uses"},
-               {"doesn't live in IPC ns", "it uses System V shared memory"},
-               {"packetized mode", "it uses a pipe in packet mode"}};
+               {"ghost file", "the job still uses a deleted file that is too large to checkpoint"},
+               {"doesn't live in IPC ns", "the job uses System V shared memory"},
+               {"packetized mode", "the job uses a pipe in packet mode (O_DIRECT)"}};
   static char said[512];
   char *line = NULL;
   size_t size = 0;
@@ -163,7 +163,7 @@ static const char *reason(const char *log, const char *otherwise) {
       if (strstr(error, known[i].part)) found = known[i].words;
     char *text = strstr(error, "): ");
     if (found || !text) continue;
-    snprintf(said, sizeof said, "CRIU says: %s", text + 3);
+    snprintf(said, sizeof said, "CRIU failed: %s", text + 3);
     said[strcspn(said, "\n")] = 0;
     found = said;
   }
@@ -250,8 +250,8 @@ static const char *dump(const struct wish *wish, pid_t root, const char *directo
                                   "--file-locks", "--link-remap", "--ghost-limit", "64M"};
   add_rights(wish, words + 14);
   int status = run(words, wish);
-  if (status == 127) return format("CRIU cannot be started: there is no such program as %s", wish->criu);
-  const char *why = status == 0 ? NULL : reason(in(directory, "dump.log"), "CRIU could not write the image");
+  if (status == 127) return format("cannot start CRIU: no such program: %s", wish->criu);
+  const char *why = status == 0 ? NULL : reason(in(directory, "dump.log"), "CRIU failed to write the checkpoint");
   unlink(in(directory, "dump.log"));
   return why == EXTERNAL_SOCKET ? external_socket_obstacle(snapshot) : why;
 }
@@ -263,7 +263,7 @@ static const char *save_tree(const struct wish *wish, const char *root, const ch
   snprintf(manifest, sizeof manifest, "%s/%s.manifest", directory, name);
   const char *why = tree_write_manifest(root, manifest);
   if (why || !copies) return why;
-  if (!copy_into(root, copy, wish)) return format("the job's files in %s cannot be copied; is the disk full?", root);
+  if (!copy_into(root, copy, wish)) return format("cannot copy the job's files in %s; the disk may be full", root);
   tree_reduce(copy, manifest);
   return NULL;
 }
@@ -276,7 +276,7 @@ static const char *dump_with_all_signals(const struct wish *wish, pid_t root, co
                                          bool hides_memory, int *hidden) {
   for (int dumps = 0; dumps < DUMPS_MAX; dumps++) {
     delete_all(directory, wish);
-    if (mkdir(directory, 0700) < 0) return because("the checkpoint cannot be written", errno);
+    if (mkdir(directory, 0700) < 0) return because("cannot write the checkpoint", errno);
     *hidden = hides_memory ? memory_hide(directory) : 0;
     int pending = count_pending_signals();
     if (!await_stop()) return NOT_STOPPED;
@@ -305,18 +305,18 @@ const char *image_write(const struct wish *wish, pid_t root, struct image *image
   if (!why) why = save_tree(wish, SHARED, made, "shm", true);
   if (!why && wish->travels) why = save_tree(wish, TRAVELS, made, "job", !request.ends);
   if (!why && !(copy_file(GUARD, in(made, "guard")) && write_notes(wish, made, image, snapshot, request) && copy_input(input, in(made, "input"))))
-    why = because("the checkpoint cannot be written", errno);
+    why = because("cannot write the checkpoint", errno);
   if (!why && request.carries_locks) why = locks_park(wish->export, made, snapshot);
   if (!why && wish->export) why = mount_mark(wish->export, made);
   if (!why) delete_all(in(wish->images, "commit"), wish);
-  if (!why && rename(made, in(wish->images, "commit")) < 0) why = because("the checkpoint cannot be put in place", errno);
+  if (!why && rename(made, in(wish->images, "commit")) < 0) why = because("cannot rename the finished checkpoint", errno);
   if (why) delete_all(made, wish);
   return why;
 }
 
 const char *image_take_directory(const struct wish *wish) {
   if (!wish->travels) return NULL;
-  if (rename(wish->travels, in(wish->images, "commit/job")) < 0) return because("the job's directory cannot be moved into the checkpoint", errno);
+  if (rename(wish->travels, in(wish->images, "commit/job")) < 0) return because("cannot move the job's directory into the checkpoint", errno);
   tree_reduce(in(wish->images, "commit/job"), in(wish->images, "commit/job.manifest"));
   return NULL;
 }
@@ -345,7 +345,7 @@ static bool read_note(const char *name, char *value, const char *directory, stru
 
 const char *image_read(const char *directory, struct image *image) {
   FILE *file = fopen(in(directory, "live"), "re");
-  if (!file) return because("the checkpoint cannot be read", errno);
+  if (!file) return because("cannot read the checkpoint", errno);
   char *line = NULL;
   size_t capacity = 0;
   int version = 0;
@@ -373,7 +373,7 @@ static const char *restore_files(const struct wish *wish, struct image *image) {
   const char *source = wish->source;
   char shm[PATH_MAX];
   snprintf(shm, sizeof shm, "%s/shm", source);
-  if (!copy_file(in(source, "guard"), GUARD) || !copy_into(shm, SHARED, wish)) return "the job's files in " SHARED " cannot be restored";
+  if (!copy_file(in(source, "guard"), GUARD) || !copy_into(shm, SHARED, wish)) return "cannot restore the job's files in " SHARED;
   const char *why = tree_rebuild(SHARED, in(source, "shm.manifest"));
   if (!why && wish->travels) why = tree_rebuild(TRAVELS, in(source, "job.manifest"));
   if (!why && !memory_prepare(source)) why = "the checkpoint is damaged";
@@ -399,12 +399,12 @@ const char *image_restore(const struct wish *wish, struct image *image, const in
     words[count++] = "--inherit-fd";
     words[count++] = inherited[i];
   }
-  if (run_restore(words, wish) != 0) return reason(in(wish->source, "restore.log"), "CRIU could not bring it back");
+  if (run_restore(words, wish) != 0) return reason(in(wish->source, "restore.log"), "CRIU failed to restore the job");
   *root = only_child();
   /* CRIU only queues a SIGSTOP. Tracing a process before it has stopped would swallow that signal. */
-  if (!await_stop()) return "the restored job does not stop";
-  if (!memory_fill()) return "the job's memory cannot be restored";
-  return *root > 0 ? attributes_restore() : "CRIU could not bring it back";
+  if (!await_stop()) return "timed out waiting for the restored processes to pause";
+  if (!memory_fill()) return "cannot restore the job's memory";
+  return *root > 0 ? attributes_restore() : "CRIU failed to restore the job";
 }
 
 /* The directory itself stays, for the next image. */

@@ -108,27 +108,27 @@ static int open_notes(void) {
 /* Returns what failed, or NULL. */
 static const char *furnish(void) {
   /* As a slave, the job sees what the machine mounts later. Automounts depend on that. */
-  if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return because("mounting in a user namespace is not allowed", errno);
-  if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0) return "a /proc of its own";
+  if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return because("cannot mount in a user namespace", errno);
+  if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0) return "cannot mount a private /proc for the job";
   /* The machine's terminals have a group that is not known here. Without any a program can run all the same. */
   if (mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0) bind_file("/dev/pts/ptmx", "/dev/ptmx");
   /* Bound before they are covered: they may lie in what is covered. */
   int notes = open_notes();
-  if (mount("tmpfs", SHARED, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "a " SHARED " of its own";
-  if (mkdir(OWN, 0700) < 0) return OWN;
+  if (mount("tmpfs", SHARED, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "cannot mount a private " SHARED " for the job";
+  if (mkdir(OWN, 0700) < 0) return "cannot create " OWN;
   char held[64];
   snprintf(held, sizeof held, "/proc/self/fd/%d", notes);
   if (notes >= 0) bind_directory(held, NOTES);
   if (notes >= 0) close(notes);
   if (wish->travels) mkdir(wish->travels, 0700);
-  if (wish->travels && !bind_directory(wish->travels, TRAVELS)) return wish->travels;
-  if (wish->input_file && !bind_file(wish->input_file, INPUT)) return wish->input_file;
+  if (wish->travels && !bind_directory(wish->travels, TRAVELS)) return format("cannot bind-mount the job's directory %s", wish->travels);
+  if (wish->input_file && !bind_file(wish->input_file, INPUT)) return format("cannot bind-mount the job's stdin file %s", wish->input_file);
   for (int i = 0; i < 3; i++)
-    if (!open_again(i)) return "its standard input and output";
+    if (!open_again(i)) return "cannot reopen the job's stdin, stdout or stderr";
   return NULL;
 }
 
-static const char *set_last_pid(pid_t pid) { return write_text("/proc/sys/kernel/ns_last_pid", format("%d", pid)) ? NULL : "choosing its pids"; }
+static const char *set_last_pid(pid_t pid) { return write_text("/proc/sys/kernel/ns_last_pid", format("%d", pid)) ? NULL : "cannot set the job's PIDs through /proc/sys/kernel/ns_last_pid"; }
 
 /*
  * Programs name temporary files and seed random numbers with their PID, so jobs must not all start from the same one.
@@ -228,7 +228,7 @@ static const char *bring_back(struct image *image) {
   for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
   const char *why = image_restore(wish, image, inherited, &root);
   for (int i = 0; i < 3; i++) close(inherited[i]);
-  if (!why && !put_input_back(wish->source, streams[0])) why = "its input can't be put back";
+  if (!why && !put_input_back(wish->source, streams[0])) why = "cannot restore the job's unread stdin";
   /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
   if (!why) why = set_last_pid(image->last_pid);
   if (!why) why = locks_adopt(wish, &image->is_stale);
@@ -299,8 +299,8 @@ static void image_of(struct image_request request) {
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
   const char *why = prepare_checkpoint(wish, request.carries_locks, &image.stopped, &snapshot);
-  if (!why && !request.ends && !is_output_taken()) why = "its home takes no output now";
-  if (!why && !has_all_input()) why = "its input is still on its way";
+  if (!why && !request.ends && !is_output_taken()) why = "the home node is not accepting the job's output right now";
+  if (!why && !has_all_input()) why = "the job's stdin is still being transferred";
   if (!why) why = image_write(wish, root, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
   snapshot_free(&snapshot);
   if (!why && request.ends) {
@@ -391,7 +391,7 @@ _Noreturn void inside(const struct wish *given, int to_outer) {
   if (!why && goes_on && wish->travels) {
     char job[PATH_MAX];
     snprintf(job, sizeof job, "%s/job", wish->source);
-    if (access(job, F_OK) == 0 && (delete_all(wish->travels, wish), rename(job, wish->travels)) < 0) why = because("its directory can't be put in place", errno);
+    if (access(job, F_OK) == 0 && (delete_all(wish->travels, wish), rename(job, wish->travels)) < 0) why = because("cannot move the job's directory out of the checkpoint", errno);
   }
   if (!why) why = furnish();
   if (!why) why = clocks_restore(&image);

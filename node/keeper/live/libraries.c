@@ -157,7 +157,7 @@ const char *libraries_restore(const char *image) {
     off_t offset = is_here ? 0 : library->older_offset;
     bool is_available = source >= 0 && (is_installed(library, source, offset) || redirect(library, source, offset));
     if (source >= 0) close(source);
-    if (!is_available) return format("%s differs here, and the job's own copy cannot be installed", library->path);
+    if (!is_available) return format("%s differs on this node, and the copy in the checkpoint cannot be installed", library->path);
   }
   return NULL;
 }

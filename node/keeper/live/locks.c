@@ -15,7 +15,7 @@
 
 enum owner { DESCRIPTION, PROCESS };
 
-static const char NOT_CARRIED[] = "the job's file locks cannot be handed over";
+static const char NOT_CARRIED[] = "cannot transfer the job's file locks";
 
 static struct flock introduction(pid_t pid, int fd, enum owner owner) {
   return (struct flock){.l_type = F_WRLCK, .l_start = (1ll << 62) + ((int64_t)pid << 32) + ((int64_t)fd << 1) + owner, .l_len = 1};
@@ -58,7 +58,7 @@ const char *locks_park(const char *export, const char *image, const struct snaps
 
 const char *locks_check_host(const struct wish *wish) {
   bool has_locks = access(format("%s/locks", wish->source), F_OK) == 0;
-  return has_locks && !wish->export ? "the job holds file locks, which it can keep only on a node that mounts its files" : NULL;
+  return has_locks && !wish->export ? "the job holds file locks, which can be restored only on a node that mounts the job's files from the home node" : NULL;
 }
 
 const char *locks_adopt(const struct wish *wish, bool *is_stale) {

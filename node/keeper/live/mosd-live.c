@@ -134,7 +134,7 @@ int main(int count, char **arguments) {
   wish.criu = locate_criu(wish.criu);
   if (probes) return probe(&wish);
   if (count - optind < 2) {
-    fprintf(stderr, "mosd-live: it is started by mosd\n");
+    fprintf(stderr, "mosd-live: this program is started by mosd; do not run it directly\n");
     return 2;
   }
   wish.images = arguments[optind];
@@ -151,7 +151,7 @@ int main(int count, char **arguments) {
   sigset_t all, before;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, &before);
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, talk) < 0 || pipe2(gate, O_CLOEXEC) < 0) run_plain(&wish, &before, "no more files can be opened");
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, talk) < 0 || pipe2(gate, O_CLOEXEC) < 0) run_plain(&wish, &before, "cannot open more file descriptors");
   int spaces = CLONE_NEWPID | CLONE_NEWNS | (wish.root ? 0 : CLONE_NEWUSER);
   pid_t first = (pid_t)syscall(SYS_clone, spaces | SIGCHLD, 0, 0, 0, 0);
   if (first == 0) {
@@ -162,10 +162,10 @@ int main(int count, char **arguments) {
     close(gate[0]);
     inside(&wish, talk[1]);
   }
-  if (first < 0) run_plain(&wish, &before, because("no namespaces can be had here", errno));
+  if (first < 0) run_plain(&wish, &before, because("cannot create namespaces on this node", errno));
   close(gate[0]);
   if (!wish.root && !map_ids(first)) {
-    const char *why = because("no user namespace can be had here", errno);
+    const char *why = because("cannot set up a user namespace on this node", errno);
     close(gate[1]);
     waitpid(first, NULL, 0);
     run_plain(&wish, &before, why);

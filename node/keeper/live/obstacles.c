@@ -15,9 +15,9 @@
 
 enum { MEMORY_DEVICES = 1, SECCOMP_FILTER = 2 };
 
-static const char TERMINAL[] = "it uses a terminal";
-static const char SYSTEM_V_MEMORY[] = "it uses System V shared memory";
-static const char NETWORK[] = "it has an open network connection";
+static const char TERMINAL[] = "the job uses a terminal";
+static const char SYSTEM_V_MEMORY[] = "the job uses System V shared memory";
+static const char NETWORK[] = "the job has an open network connection";
 
 static const struct snapshot *job;
 static const char *found;
@@ -39,9 +39,9 @@ static bool is_sqlite_database(const struct descriptor *descriptor) {
 static const char *descriptor_obstacle(const struct descriptor *descriptor) {
   const char *path = descriptor->path;
   int process, thread;
-  if (starts_with(path, "anon_inode:[io_uring]")) return "it uses io_uring";
-  if (starts_with(path, "anon_inode:[userfaultfd]")) return "it uses userfaultfd";
-  if (starts_with(path, "anon_inode:inotify") && getuid()) return "it watches files (inotify)";
+  if (starts_with(path, "anon_inode:[io_uring]")) return "the job uses io_uring";
+  if (starts_with(path, "anon_inode:[userfaultfd]")) return "the job uses userfaultfd";
+  if (starts_with(path, "anon_inode:inotify") && getuid()) return "the job watches files with inotify";
   if (starts_with(path, "/dev/ptmx") || starts_with(path, "/dev/pts/")) return TERMINAL;
   if (S_ISBLK(descriptor->file.st_mode) || (S_ISCHR(descriptor->file.st_mode) && major(descriptor->file.st_rdev) != MEMORY_DEVICES))
     return format("the job has the device %s open", path);
@@ -59,9 +59,9 @@ static ino_t mount_namespace(pid_t pid) {
 
 static int check_process(pid_t pid) {
   if (found || state_of(pid) == 'Z') return 0;
-  if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) found = "it filters its system calls (seccomp)";
-  else if (status_number(pid, "TracerPid", 10)) found = "it is being debugged";
-  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) found = "it has namespaces of its own";
+  if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) found = "the job uses a seccomp filter";
+  else if (status_number(pid, "TracerPid", 10)) found = "the job is being traced by a debugger (ptrace)";
+  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) found = "the job has created its own namespaces";
   return 0;
 }
 
@@ -91,7 +91,7 @@ static bool uses_system_v(const char *table, const char *columns) {
 }
 
 const char *lasting_obstacle(const struct snapshot *snapshot) {
-  if (snapshot->unreadable) return "it lets nobody look at it (not dumpable)";
+  if (snapshot->unreadable) return "a process of the job is not dumpable, so it cannot be inspected";
   found = NULL;
   EACH(descriptor, snapshot->descriptors) {
     if (!found) found = descriptor_obstacle(descriptor);
@@ -101,8 +101,8 @@ const char *lasting_obstacle(const struct snapshot *snapshot) {
   if (!found && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) found = SYSTEM_V_MEMORY;
   const char *channel = found == TERMINAL ? "pseudo-terminals" : found == NETWORK ? "TCP" : found == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
   if (channel && each_process(is_mpi_launcher)) return format("the processes of mpirun communicate through %s, which cannot be checkpointed", channel);
-  if (!found && uses_system_v("sem", "%*d %d %*o %d")) found = "the job uses System V semaphores, which stay on this machine";
-  if (!found && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) found = "the job uses a System V message queue, which stays on this machine";
+  if (!found && uses_system_v("sem", "%*d %d %*o %d")) found = "the job uses System V semaphores, which cannot leave this node";
+  if (!found && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) found = "the job uses a System V message queue, which cannot leave this node";
   return found;
 }
 

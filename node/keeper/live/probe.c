@@ -50,7 +50,7 @@ static bool says(const struct trial *trial, const char *answer) {
   memset(said, 0, sizeof said);
   while (!strchr(said, '\n')) {
     if (poll(&polled, 1, PATIENCE_MS) <= 0) {
-      snprintf(said, sizeof said, "lost a program stands still when it is moved\n");
+      snprintf(said, sizeof said, "lost the test migration timed out\n");
       break;
     }
     ssize_t got = read(trial->answers, said + size, sizeof said - 1 - size);
@@ -81,7 +81,7 @@ static const char *cure(const char *why) {
   } known[] = {{"no such program", INSTALL_CRIU},
                {"No space left on device", "sysctl -w user.max_user_namespaces=15000"},
                {"user namespace", "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
-               {"/proc of its own", "start the daemon outside of the container, or with a /proc that is not covered"},
+               {"private /proc", "start the daemon outside the container, or in a container that does not mask parts of /proc"},
                {"CRIU", INSTALL_CRIU}};
   for (size_t i = 0; i < sizeof known / sizeof *known; i++)
     if (strstr(why, known[i].part)) return known[i].words;
@@ -143,12 +143,12 @@ int probe(const struct wish *wish) {
   }
   char directory[] = "/tmp/mosd-live-XXXXXX", found[PATH_MAX];
   if (find_program(wish->criu, found)) {
-    printf("unable\tthere is no such program as %s\t%s\n", wish->criu, INSTALL_CRIU);
+    printf("unable\tcannot start CRIU: no such program: %s\t%s\n", wish->criu, INSTALL_CRIU);
     return 1;
   }
   signal(SIGPIPE, SIG_IGN);
   if (!mkdtemp(directory)) {
-    printf("unable\tits trial can't be written in /tmp\t\n");
+    printf("unable\tcannot create a directory in /tmp for the test migration\t\n");
     return 1;
   }
   struct trial trial = begin(wish, directory);
@@ -160,7 +160,7 @@ int probe(const struct wish *wish) {
     end(&trial);
   }
   nftw(directory, delete_one, 16, FTW_DEPTH | FTW_PHYS);
-  const char *why = strchr(said, ' ') ? strchr(said, ' ') + 1 : "it can't be tried";
+  const char *why = strchr(said, ' ') ? strchr(said, ' ') + 1 : "the test migration failed without an error message";
   if (!moved) {
     printf("unable\t%s\t%s\n", why, cure(why));
     return 1;

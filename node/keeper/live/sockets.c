@@ -78,9 +78,9 @@ const char *external_socket_obstacle(const struct snapshot *snapshot) {
                        getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &owner, &owner_size) == 0 && owner.pid == 0;
     close(socket);
     if (!is_external) continue;
-    return format("the job is connected to a service of this machine through %s%s", peer.sun_path,
+    return format("the job is connected to a service on this node through %s%s", peer.sun_path,
                   strstr(peer.sun_path, "/sss/") ? "; SSSD's client keeps this socket after a lookup that misses its cache, so fill the cache first by running 'id'"
                                                  : "");
   }
-  return "the job is connected to a service of this machine through a Unix socket";
+  return "the job is connected to a service on this node through a Unix socket";
 }

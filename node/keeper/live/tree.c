@@ -115,10 +115,10 @@ static bool list_entry(struct walk *walk) {
 
 const char *tree_write_manifest(const char *root, const char *manifest) {
   struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root), .skips_mounts = strcmp(root, SHARED) == 0};
-  if (!walk.manifest) return because("the checkpoint cannot be written", errno);
+  if (!walk.manifest) return because("cannot write the checkpoint", errno);
   snprintf(walk.path, sizeof walk.path, "%s", root);
-  const char *why = list_entry(&walk) ? NULL : format("%s cannot be read: %s", walk.path, strerror(errno));
-  if ((ferror(walk.manifest) | fclose(walk.manifest)) && !why) why = because("the checkpoint cannot be written", errno);
+  const char *why = list_entry(&walk) ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
+  if ((ferror(walk.manifest) | fclose(walk.manifest)) && !why) why = because("cannot write the checkpoint", errno);
   tdestroy(walk.links, free);
   return why;
 }
@@ -148,7 +148,7 @@ static const char *each_entry(const char *root, const char *manifest, bool (*act
   FILE *file = fopen(manifest, "re");
   while (file && !failed && getline(&line, &capacity, file) > 0) {
     struct tree_entry entry;
-    if (!parse_entry(line, &entry)) failed = "a damaged entry";
+    if (!parse_entry(line, &entry)) failed = "the list of files is damaged";
     else if (!act(base, format("%s/%s", base, entry.path), &entry)) failed = format("%s: %s", entry.path, strerror(errno));
   }
   if (file) fclose(file);
@@ -179,5 +179,5 @@ static bool rebuild(const char *root, const char *path, const struct tree_entry 
 
 const char *tree_rebuild(const char *root, const char *manifest) {
   const char *failed = each_entry(root, manifest, rebuild);
-  return failed ? format("the job's private files cannot be restored: %s", failed) : NULL;
+  return failed ? format("cannot restore the job's private files: %s", failed) : NULL;
 }

@@ -304,7 +304,7 @@ const char *waits_rewind(void) {
   /* This is a second pass, because the first one reads the slots that earlier checkpoints filled. */
   size_t slot = 0;
   EACH(call, rewound) {
-    if (call->has_timespec && !pass_remaining_time(call, slot++)) obstacle = "the remaining time of a wait cannot be saved";
+    if (call->has_timespec && !pass_remaining_time(call, slot++)) obstacle = "cannot save the remaining time of a sleep or timed wait";
   }
   CLEAR(sleepers);
   return obstacle;

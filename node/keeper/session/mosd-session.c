@@ -81,7 +81,7 @@ static bool load(void) {
                 {"pam_strerror", &pam.strerror}};
   for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
     void *function = dlsym(library, wanted[i].name);
-    if (!function) refuse("its session", wanted[i].name);
+    if (!function) refuse("cannot open a PAM session: missing function in libpam", wanted[i].name);
     memcpy(wanted[i].place, &function, sizeof function);
   }
   return true;
@@ -93,11 +93,11 @@ static void check(const char *what, int status) {
 
 static void open_session(const char *user) {
   static const struct pam_conv conversation = {talk, NULL};
-  if (pam.start(SERVICE, user, &conversation, &pam.handle) != PAM_SUCCESS) refuse("its session", "PAM does not start");
+  if (pam.start(SERVICE, user, &conversation, &pam.handle) != PAM_SUCCESS) refuse("cannot open a PAM session", "pam_start failed");
   pam.set_item(pam.handle, PAM_TTY, SERVICE);
-  check("the account of its user", pam.acct_mgmt(pam.handle, PAM_SILENT));
+  check("PAM rejected the user's account", pam.acct_mgmt(pam.handle, PAM_SILENT));
   pam.setcred(pam.handle, PAM_ESTABLISH_CRED | PAM_SILENT); /* fails where nothing is said of "auth" */
-  check("the session of its user", pam.open_session(pam.handle, PAM_SILENT));
+  check("cannot open a PAM session", pam.open_session(pam.handle, PAM_SILENT));
 }
 
 /* What the modules say goes before what the job has: the session is another one than where it was submitted. */
@@ -147,7 +147,7 @@ static uint8_t *read_request(int fd, size_t *size) {
 
 int main(int count, char **arguments) {
   if (count != 1 + GIVEN) {
-    fprintf(stderr, "mosd-session: it is started by mosd-keeper\n");
+    fprintf(stderr, "mosd-session: this program is started by mosd-keeper; do not run it directly\n");
     return 2;
   }
   int given[GIVEN];
@@ -161,7 +161,7 @@ int main(int count, char **arguments) {
   struct spawn spawn;
   size_t size;
   uint8_t *request = read_request(given[REQUEST], &size);
-  if (!request || !spawn_parse(request, size, true, &spawn) || !spawn.session) refuse("its session", "the request can't be read");
+  if (!request || !spawn_parse(request, size, true, &spawn) || !spawn.session) refuse("cannot open a PAM session", "cannot read the request from mosd-keeper");
   char *user = strndup(spawn.session, strcspn(spawn.session, "\n"));
   body_settle(&spawn);
   identity_leave_keys();
@@ -170,7 +170,7 @@ int main(int count, char **arguments) {
     add_variables(&spawn);
     pid_t holder = fork();
     if (holder == 0) hold(given);
-    if (holder < 0) refuse("its session", strerror(errno));
+    if (holder < 0) refuse("cannot fork the process that holds the PAM session", strerror(errno));
     struct session_word word = {.holder = holder};
     if (write(report, &word, sizeof word) < 0) return 126;
   }

@@ -31,7 +31,7 @@ uint8_t *buffer_room(struct buffer *buffer, size_t size) {
       while (capacity - held < size) capacity *= 2;
       buffer->bytes = realloc(buffer->bytes, capacity);
       if (!buffer->bytes) {
-        complain("out of memory for a buffer of %zu bytes", capacity);
+        complain("out of memory: cannot allocate a buffer of %zu bytes", capacity);
         /* In the keeper and in a warden alike, dying is what ends the bodies. */
         _exit(4);
       }

@@ -55,7 +55,7 @@ _Noreturn void identity_run(char **arguments) {
   int error = identity_take(&identity);
   if (!error && *arguments[3] && chdir(arguments[3]) < 0 && chdir("/") < 0) error = errno;
   if (error) {
-    complain("mosd-keeper: can't become user %s: %s", arguments[0], strerror(error));
+    complain("mosd-keeper: cannot switch to user %s: %s", arguments[0], strerror(error));
     _exit(125);
   }
   const char *mask = getenv("MOSEY_UMASK");

@@ -103,7 +103,7 @@ _Noreturn void end_everything(int code) {
 void watch(int operation, int fd, uint32_t events, uint32_t what) {
   struct epoll_event event = {.events = events, .data.u32 = what};
   if (epoll_ctl(keeper.epoll, operation, fd, &event) < 0 && operation != EPOLL_CTL_DEL) {
-    complain("mosd-keeper: it is started by mosd, with pipes on stdin and stdout (epoll: %s)", strerror(errno));
+    complain("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout (epoll: %s)", strerror(errno));
     end_everything(4);
   }
 }
@@ -124,7 +124,7 @@ static void flush_daemon(void) {
 /* ---- frames from the daemon ---- */
 
 static _Noreturn void refuse_frame(const char *what, const struct frame *frame) {
-  complain("mosd-keeper: %s (frame of type %u with %zu bytes for body %llu): ending all bodies", what, frame->type,
+  complain("mosd-keeper: %s (frame type %u, %zu bytes, workload %llu); killing all tasks", what, frame->type,
            frame->size, (unsigned long long)frame->body);
   end_everything(2);
 }
@@ -142,7 +142,7 @@ static void make_slots(const struct frame *frame, uint32_t bodies_max) {
 
 static void greet(const struct frame *frame) {
   if ((keeper.greeted && !keeper.held) || frame->type != HELLO || frame->size != 24)
-    refuse_frame("expected one hello first", frame);
+    refuse_frame("expected exactly one HELLO as the first frame", frame);
   uint32_t version = get_u32(frame->payload);
   keeper.silence_ms = get_u32(frame->payload + 4);
   uint32_t bodies_max = get_u32(frame->payload + 8);
@@ -151,10 +151,10 @@ static void greet(const struct frame *frame) {
   if (frame_bytes_max != keeper.frame_bytes_max) slots_dismiss_idle(); /* they know the old bound */
   keeper.frame_bytes_max = frame_bytes_max;
   keeper.patience_ms = get_u32(frame->payload + 20);
-  if (version != PROTOCOL_VERSION) refuse_frame("the daemon speaks another version of the protocol", frame);
+  if (version != PROTOCOL_VERSION) refuse_frame("the daemon uses a different protocol version", frame);
   if (keeper.silence_ms == 0 || bodies_max == 0 || bodies_max > BODIES_MAX ||
       keeper.frame_bytes_max < 2 * CHUNK_BYTES || keeper.frame_bytes_max > FRAME_BYTES_MAX)
-    refuse_frame("a hello with a limit out of range", frame);
+    refuse_frame("a limit in the HELLO frame is out of range", frame);
   make_slots(frame, bodies_max);
   keeper.greeted = true;
   keeper.held = false;
@@ -169,7 +169,7 @@ static void greet(const struct frame *frame) {
 
 /* From HANDED on nothing is written that the daemon might read and take with it. */
 static void hand_over(const struct frame *frame) {
-  if (frame->size != 4) refuse_frame("a malformed hand-over", frame);
+  if (frame->size != 4) refuse_frame("malformed HAND_OVER frame", frame);
   keeper.silence_ms = get_u32(frame->payload);
   keeper.silence_due_ms = monotonic_ms() + keeper.silence_ms;
   tell(HANDED, 0, NULL, 0);
@@ -193,14 +193,14 @@ static void refuse_body(uint64_t body, int stage, int error, const char *text) {
 
 static void spawn(const struct frame *frame) {
   struct spawn request;
-  if (frame->body == 0 || slot_of(frame->body)) refuse_frame("a body id that is 0 or in use", frame);
-  if (!spawn_parse(frame->payload, frame->size, false, &request)) refuse_frame("a malformed spawn", frame);
+  if (frame->body == 0 || slot_of(frame->body)) refuse_frame("the workload ID is 0 or already in use", frame);
+  if (!spawn_parse(frame->payload, frame->size, false, &request)) refuse_frame("malformed SPAWN frame", frame);
   if (request.lease_boot_ns && request.lease_boot_ns <= boot_ns()) {
-    refuse_body(frame->body, STAGE_LEASE, ETIME, "its lease had lapsed before it could start");
+    refuse_body(frame->body, STAGE_LEASE, ETIME, "the lease expired before the task could start");
     return;
   }
   if (keeper.busy_count == keeper.bodies_max) {
-    refuse_body(frame->body, STAGE_FULL, EAGAIN, "as many programs as allowed are running");
+    refuse_body(frame->body, STAGE_FULL, EAGAIN, "the node is already running its maximum number of programs");
     return;
   }
   struct slot *slot = slot_take(frame->body);
@@ -267,7 +267,7 @@ static void handle(const struct frame *frame) {
     case HAND_OVER: hand_over(frame); return;
     default: break;
   }
-  if (!has_right_size(frame)) refuse_frame("an unknown or malformed frame", frame);
+  if (!has_right_size(frame)) refuse_frame("unknown or malformed frame", frame);
   struct slot *slot = slot_of(frame->body);
   if (!slot || slot->state != BUSY) return; /* it has just ended */
   if (frame->type == SET_LEASE) {
@@ -277,7 +277,7 @@ static void handle(const struct frame *frame) {
   } else {
     /* What a warden has not taken yet is bounded by the windows; more is a daemon that ignores them. */
     if (buffer_size(&slot->channel.out) + frame->size > 2 * INPUT_WINDOW_BYTES + keeper.frame_bytes_max)
-      refuse_frame("more input than the window allows", frame);
+      refuse_frame("input exceeds the flow-control window", frame);
     slot_send(slot, frame);
   }
 }
@@ -293,7 +293,7 @@ static void hear_daemon(void) {
       handle(&frame);
       buffer_consume(&keeper.daemon.in, HEADER_BYTES + frame.size);
     }
-    if (got < 0) refuse_frame("a frame larger than allowed", &frame);
+    if (got < 0) refuse_frame("frame exceeds the size limit", &frame);
   }
 }
 
@@ -305,7 +305,7 @@ static void take_descriptors(void) {
   keeper.daemon.out_fd = fcntl(1, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
   int null = open("/dev/null", O_RDWR | O_CLOEXEC);
   if (keeper.daemon.in_fd < 0 || keeper.daemon.out_fd < 0 || null < 0) {
-    complain("mosd-keeper: it is started by mosd, with a pipe on stdin and one on stdout");
+    complain("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout");
     _exit(2);
   }
   for (int fd = 0; fd < FIRST_FREE_FD; fd++)
@@ -362,7 +362,7 @@ static int run_timers(void) {
   bool silent = is_silent(now, expected_ms);
   int64_t next = keeper.silence_due_ms;
   if (silent) {
-    complain("mosd-keeper: nothing heard from the daemon for %u ms: ending all bodies", keeper.silence_ms);
+    complain("mosd-keeper: no heartbeat from the daemon for %u ms; killing all tasks", keeper.silence_ms);
     end_everything(3);
   }
   if (keeper.orphans_due_ms && now >= keeper.orphans_due_ms) slots_kill_orphans();

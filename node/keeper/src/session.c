@@ -46,7 +46,7 @@ static void hear(int report, pid_t *holder, struct failure *failure) {
     struct pollfd polled = {report, POLLIN, 0};
     int64_t left = until - monotonic_ms();
     if (left <= 0 || (poll(&polled, 1, (int)left) < 0 && errno != EINTR)) {
-      *failure = (struct failure){STAGE_USER, ETIMEDOUT, "the session of its user does not open"};
+      *failure = (struct failure){STAGE_USER, ETIMEDOUT, "timed out opening a PAM session for the user"};
       return;
     }
     if (!polled.revents) continue;
@@ -79,7 +79,7 @@ pid_t session_start(const struct frame *frame, const struct spawn *spawn, const 
       arguments[1 + GIVEN] = numbers[GIVEN];
       char *nothing[] = {NULL};
       execve(path, arguments, nothing);
-      struct session_word word = {.failure = {STAGE_USER, errno, "mosd-session can't be started"}};
+      struct session_word word = {.failure = {STAGE_USER, errno, "cannot start mosd-session"}};
       if (write(report[1], &word, sizeof word) < 0) _exit(126);
       _exit(127);
     }

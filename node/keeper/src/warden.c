@@ -363,7 +363,7 @@ static bool open_streams(const struct spawn *spawn, int theirs[5]) {
 /* Whoever opens /dev/stderr opens the pipe anew, and needs the right to. */
 static void give_streams(const int theirs[5], const struct identity *to) {
   for (size_t i = 0; to->is_other && i < 5; i++)
-    if (theirs[i] >= 0 && fchown(theirs[i], to->user, (gid_t)-1) < 0) complain("mosd-keeper: a stream stays ours: %s", strerror(errno));
+    if (theirs[i] >= 0 && fchown(theirs[i], to->user, (gid_t)-1) < 0) complain("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
 }
 
 static void start(const struct frame *frame) {
@@ -433,7 +433,7 @@ static void accept_input(const struct frame *frame) {
   struct input *input = input_of(frame->payload[0]);
   if (!input || input->ending) return;
   if (buffer_size(&input->bytes) + frame->size - 1 > INPUT_WINDOW_BYTES) {
-    complain("mosd-keeper: body %llu was sent more input than its window", (unsigned long long)body);
+    complain("mosd-keeper: input for workload %llu exceeds the flow-control window", (unsigned long long)body);
     leave(2);
   }
   buffer_append(&input->bytes, frame->payload + 1, frame->size - 1);

@@ -27,7 +27,7 @@
 
 enum { DEVICE, USER_NAMESPACE, MOUNT_NAMESPACE, PASSED, ADDED_ARGUMENTS = 6 };
 
-static const char FUSE_FIX[] = "modprobe fuse && chmod 666 /dev/fuse; give a container --device /dev/fuse";
+static const char FUSE_FIX[] = "modprobe fuse && chmod 666 /dev/fuse; start a container with --device /dev/fuse";
 static const char NAMESPACE_FIX[] =
     "allow user namespaces: sysctl user.max_user_namespaces=15000 kernel.unprivileged_userns_clone=1 "
     "kernel.apparmor_restrict_unprivileged_userns=0";
@@ -108,7 +108,7 @@ static void pass_to_server(int channel, int device) {
   union rights rights = {.header = {.cmsg_len = CMSG_LEN(sizeof fds), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
   memcpy(CMSG_DATA(&rights.header), fds, sizeof fds);
   struct msghdr message = {.msg_iov = &(struct iovec){"", 1}, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
-  if (sendmsg(channel, &message, MSG_NOSIGNAL) < 0) fail("cannot start the mount's process", NULL);
+  if (sendmsg(channel, &message, MSG_NOSIGNAL) < 0) fail("cannot start the FUSE helper process", NULL);
   close(device);
 }
 
@@ -150,7 +150,7 @@ _Noreturn void create(char **arguments) {
   if (!mkdtemp(private)) fail("cannot create a directory in /tmp", NULL);
   if (socketpair(AF_UNIX, SOCK_STREAM, 0, channel) < 0) fail("cannot create a socket", NULL);
   pid_t server = fork();
-  if (server < 0) fail("cannot start the mount's process", NULL);
+  if (server < 0) fail("cannot start the FUSE helper process", NULL);
   close(channel[server == 0 ? 0 : 1]);
   if (server == 0) become_server(exports + count + 1, channel[1], user, group, private);
 

@@ -77,7 +77,7 @@ _Noreturn void enter(char **arguments) {
   if (root < 0 || ioctl(root, MOUNT_COMMAND, command) < 0) refuse("files", strerror(errno));
   if (*command) refuse("files", command);
   if (chdir(directory) < 0) refuse("directory", strerror(errno));
-  if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "standard input cannot be reopened");
+  if (*input && dup2(open(input, O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) refuse("files", "cannot reopen stdin");
   if (strcmp(arguments[5], "live") != 0) {
     int error = find_program(program[0]);
     snprintf(command, sizeof command, "%d", error);

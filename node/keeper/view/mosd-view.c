@@ -34,6 +34,6 @@ int main(int count, char **arguments) {
   if (strcmp(mode, "create") == 0 && count > 8) create(arguments + 2);
   if (strcmp(mode, "enter") == 0 && count > 8) enter(arguments + 2);
   if (strcmp(mode, "detach") == 0 && count > 2) detach(arguments + 2);
-  fprintf(stderr, "mosd-view: this program is started by mosd\n");
+  fprintf(stderr, "mosd-view: this program is started by mosd; do not run it directly\n");
   return 2;
 }

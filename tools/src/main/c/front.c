@@ -100,7 +100,7 @@ static _Noreturn void fall_back(void) {
   arguments[0] = launcher;
   hand_on();
   execv(launcher, arguments);
-  fprintf(stderr, "%s: can't run %s: %s\n", name, launcher, strerror(errno));
+  fprintf(stderr, "%s: cannot run %s: %s\n", name, launcher, strerror(errno));
   exit(126);
 }
 
@@ -139,7 +139,7 @@ static int is_forwarded(int count, char **words) {
 static void leave_if_nowhere(void) {
   char directory[PATH_MAX];
   if (getcwd(directory, sizeof directory) || errno != ENOENT) return;
-  fprintf(stderr, "%s: the current directory is gone\nhint: cd to one that is there\n", name);
+  fprintf(stderr, "%s: the current directory no longer exists\nhint: change to an existing directory\n", name);
   exit(is_one_of(attached) ? OWN_FAULT : 1);
 }
 
@@ -433,7 +433,7 @@ static void show(int to, const void *bytes, size_t count) {
 
 static _Noreturn void end(int status) {
   if (lost && status == 0) {
-    fprintf(stderr, "%s: its output could not be written: %s\n", name, strerror(lost));
+    fprintf(stderr, "%s: cannot write the job's output to stdout: %s\n", name, strerror(lost));
     status = OWN_FAULT;
   }
   exit(status);
@@ -490,8 +490,8 @@ broken:
     close(server);
     fall_back();
   }
-  fprintf(stderr, "%s: the tool server ended: whether it was done is not known\n", name);
-  fprintf(stderr, "hint: look before you repeat it; MOSEY_NO_SERVER=1 does without the server\n");
+  fprintf(stderr, "%s: lost the connection to the background tool server; the command may or may not have taken effect\n", name);
+  fprintf(stderr, "hint: check the result before you repeat the command; set MOSEY_NO_SERVER=1 to run without the server\n");
   exit(is_attached ? OWN_FAULT : 1);
 }
 

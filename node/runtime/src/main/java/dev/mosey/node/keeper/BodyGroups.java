@@ -68,7 +68,7 @@ public final class BodyGroups {
   static BodyGroups open(
       Path top, Path membership, Set<Long> own, boolean root, String node, int nice) {
     if (!Files.exists(top.resolve("cgroup.controllers"))) {
-      return none("there are no control groups of version 2");
+      return none("cgroup v2 is not available");
     }
     try {
       Path here = groupIn(top, membership);
@@ -78,7 +78,7 @@ public final class BodyGroups {
         return within(here, own);
       }
       if (!root) {
-        return none("the daemon has no control group of its own, as a service has");
+        return none("the daemon has no cgroup of its own; run it as a systemd service");
       }
       Path apart = top.resolve("mosey-" + node);
       divide(top);
@@ -87,7 +87,7 @@ public final class BodyGroups {
       attempt(apart.resolve("cpu.weight.nice"), Integer.toString(nice));
       return new BodyGroups(apart, null).swept();
     } catch (IOException | NumberFormatException refused) {
-      return none("its control group can't be divided: " + refused.getMessage());
+      return none("cannot create cgroups for tasks: " + refused.getMessage());
     }
   }
 
@@ -98,7 +98,7 @@ public final class BodyGroups {
         return top.resolve(line.substring("0::/".length())).normalize();
       }
     }
-    throw new IOException("it is in none");
+    throw new IOException("the daemon is not in any cgroup v2 group");
   }
 
   private static boolean isOnly(Path group, Set<Long> own) throws IOException {

@@ -52,7 +52,8 @@ public record BodyRefusal(Reason reason, int errno, String text) {
         return new BodyRefusal(reason, errno, text);
       }
     }
-    throw new IllegalArgumentException("no start fails at stage " + stage);
+    throw new IllegalArgumentException(
+        "mosd-keeper reported a start failure at unknown stage " + stage);
   }
 
   /** What a shell would report: 127 not found, 126 not executable, otherwise Mosey's own 125. */

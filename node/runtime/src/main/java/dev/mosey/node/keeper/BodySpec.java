@@ -111,7 +111,8 @@ public record BodySpec(
     record FromTerminal(int rows, int columns, boolean stderrApart) implements Input {
       public FromTerminal {
         if (rows >> 16 != 0 || columns >> 16 != 0) {
-          throw new IllegalArgumentException("no terminal is " + columns + " by " + rows);
+          throw new IllegalArgumentException(
+              "invalid terminal size: " + columns + " columns by " + rows + " rows");
         }
       }
     }
@@ -123,27 +124,27 @@ public record BodySpec(
     environment = Map.copyOf(environment);
     limits = Map.copyOf(limits);
     if (command.isEmpty()) {
-      throw new IllegalArgumentException("a command has at least a program");
+      throw new IllegalArgumentException("the command is empty");
     }
     if (nice < 0 || nice > 19) {
-      throw new IllegalArgumentException("nice is " + nice + ", not 0 to 19");
+      throw new IllegalArgumentException("invalid nice value " + nice + ": expected 0 to 19");
     }
     if (leaseBootMillis < 0) {
-      throw new IllegalArgumentException("a lease can't be negative");
+      throw new IllegalArgumentException("the lease deadline cannot be negative");
     }
     checkCredit("output", outputCreditBytes);
     checkCredit("control", controlCreditBytes);
     command.forEach(argument -> checkText("an argument", argument));
     environment.forEach(
         (name, value) -> {
-          checkText("a variable's name", name);
-          checkText("the variable " + name, value);
+          checkText("the name of an environment variable", name);
+          checkText("the environment variable " + name, value);
           if (name.isEmpty() || name.indexOf('=') >= 0) {
-            throw new IllegalArgumentException("no variable can be named '" + name + "'");
+            throw new IllegalArgumentException("invalid environment variable name '" + name + "'");
           }
         });
     if (directory != null) {
-      checkText("the directory", directory.toString());
+      checkText("the working directory", directory.toString());
     }
     if (stdin instanceof Input.FromFile file) {
       checkText("the input file", file.path().toString());
@@ -151,7 +152,8 @@ public record BodySpec(
     limits.forEach(
         (limit, value) -> {
           if (value < 0) {
-            throw new IllegalArgumentException(limit + " is negative: " + value);
+            throw new IllegalArgumentException(
+                "the resource limit " + limit + " is negative: " + value);
           }
         });
   }
@@ -159,13 +161,13 @@ public record BodySpec(
   private static void checkCredit(String what, int bytes) {
     if (bytes < 0 || bytes > CREDIT_BYTES_MAX) {
       throw new IllegalArgumentException(
-          what + " credit is " + bytes + " bytes, not 0 to " + CREDIT_BYTES_MAX);
+          "invalid " + what + " credit of " + bytes + " bytes: expected 0 to " + CREDIT_BYTES_MAX);
     }
   }
 
   private static void checkText(String what, String text) {
     if (text.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException(what + " has a zero byte in it");
+      throw new IllegalArgumentException(what + " contains a NUL byte");
     }
   }
 

@@ -29,6 +29,6 @@ public enum BodyStream {
         return stream;
       }
     }
-    throw new IllegalArgumentException("no stream has the number " + code);
+    throw new IllegalArgumentException("unknown stream number " + code);
   }
 }

@@ -112,7 +112,7 @@ final class JavaBody implements KeeperBody {
     if (SystemCalls.makeFifo(path.toString())) {
       return path;
     }
-    throw new IOException("can't make the named pipe " + path);
+    throw new IOException("cannot create the named pipe " + path);
   }
 
   private void connect() {
@@ -276,7 +276,7 @@ final class JavaBody implements KeeperBody {
   @Override
   public void leaseUntil(long bootMillis) {
     if (bootMillis <= 0) {
-      throw new IllegalArgumentException("no moment since boot: " + bootMillis);
+      throw new IllegalArgumentException("invalid lease deadline (ms since boot): " + bootMillis);
     }
     setLease(bootMillis);
   }
@@ -300,7 +300,7 @@ final class JavaBody implements KeeperBody {
   @Override
   public void signal(int number, Scope scope) {
     if (number < 1 || number > 64) {
-      throw new IllegalArgumentException("no signal has the number " + number);
+      throw new IllegalArgumentException("invalid signal number " + number);
     }
     aside(
         () -> {
@@ -376,7 +376,7 @@ final class JavaBody implements KeeperBody {
     return switch (stream) {
       case STDIN -> stdin;
       case CONTROL -> control;
-      case STDOUT, STDERR -> throw new IllegalArgumentException(stream + " takes no input");
+      case STDOUT, STDERR -> throw new IllegalArgumentException(stream + " is not an input stream");
     };
   }
 
@@ -408,7 +408,7 @@ final class JavaBody implements KeeperBody {
 
     synchronized void grant(int more) {
       if (more < 0) {
-        throw new IllegalArgumentException("can't grant " + more + " bytes");
+        throw new IllegalArgumentException("cannot grant a negative credit of " + more + " bytes");
       }
       bytes = Math.min(BodySpec.CREDIT_BYTES_MAX, bytes + more);
       notifyAll();
@@ -433,7 +433,8 @@ final class JavaBody implements KeeperBody {
     synchronized void write(byte[] bytes) {
       if (bytes.length > room) {
         throw new IllegalStateException(
-            "%d bytes for body %d, which has room for %d".formatted(bytes.length, id, room));
+            "cannot write %d bytes to workload %d: only %d bytes are free in its input window"
+                .formatted(bytes.length, id, room));
       }
       if (ending || over) {
         return;

@@ -63,7 +63,9 @@ final class JavaKeeper implements Keeper {
       this.scratch = Files.createTempDirectory("mosey-keeper");
     } catch (IOException e) {
       throw new KeeperException(
-          KeeperException.Reason.ENDED, "no directory for pipes: " + e.getMessage(), e);
+          KeeperException.Reason.ENDED,
+          "cannot create a temporary directory for pipes: " + e.getMessage(),
+          e);
     }
     Runtime.getRuntime().addShutdownHook(atExit);
     Thread.ofPlatform().daemon().name("keeper-watch").start(this::watch);
@@ -84,7 +86,7 @@ final class JavaKeeper implements Keeper {
     }
     synchronized (startLock) {
       if (ended) {
-        throw new KeeperException(KeeperException.Reason.ENDED, "the keeper has ended");
+        throw new KeeperException(KeeperException.Reason.ENDED, "the task supervisor has stopped");
       }
       bodies.put(body.id(), body);
       try {
@@ -107,10 +109,11 @@ final class JavaKeeper implements Keeper {
    */
   private Optional<BodyRefusal> refusal(BodySpec spec) {
     if (bodies.size() >= settings.bodiesMax()) {
-      return refuse(BodyRefusal.Reason.FULL, 0, "as many programs as allowed are running");
+      return refuse(
+          BodyRefusal.Reason.FULL, 0, "the node is already running its maximum number of programs");
     }
     if (spec.leaseBootMillis() != 0 && spec.leaseBootMillis() <= BootClock.system().millis()) {
-      return refuse(BodyRefusal.Reason.LEASE, 0, "its lease had lapsed before it could start");
+      return refuse(BodyRefusal.Reason.LEASE, 0, "the lease expired before the task could start");
     }
     Path directory = spec.directory() == null ? Path.of("") : spec.directory();
     if (!Files.isDirectory(directory)) {
@@ -121,20 +124,29 @@ final class JavaKeeper implements Keeper {
       return refuse(BodyRefusal.Reason.INPUT, ENOENT, "No such file or directory");
     }
     if (spec.as() != null) {
-      return refuse(BodyRefusal.Reason.USER, 0, "to run as its user needs the native keeper");
+      return refuse(
+          BodyRefusal.Reason.USER,
+          0,
+          "running as the job's user requires mosd-keeper, which is not installed");
     }
     if (spec.stdin() instanceof BodySpec.Input.FromTerminal) {
-      return refuse(BodyRefusal.Reason.LIMIT, 0, "a terminal needs the native keeper");
+      return refuse(
+          BodyRefusal.Reason.LIMIT, 0, "a terminal requires mosd-keeper, which is not installed");
     }
     if (!spec.limits().isEmpty()) {
-      return refuse(BodyRefusal.Reason.LIMIT, 0, "limits need the native keeper");
+      return refuse(
+          BodyRefusal.Reason.LIMIT,
+          0,
+          "resource limits require mosd-keeper, which is not installed");
     }
     for (var variable : spec.environment().entrySet()) {
       if (!ByteText.isText(variable.getKey() + variable.getValue())) {
         return refuse(
             BodyRefusal.Reason.LIMIT,
             0,
-            "the variable " + variable.getKey() + " is not text in UTF-8: the native keeper can");
+            "the environment variable "
+                + variable.getKey()
+                + " is not valid UTF-8; passing it requires mosd-keeper, which is not installed");
       }
     }
     return programRefusal(spec, directory);
@@ -243,7 +255,7 @@ final class JavaKeeper implements Keeper {
         heardNanos = looked;
       }
       if (System.nanoTime() - heardNanos > settings.silenceLimit().toNanos()) {
-        end("nothing heard from the daemon for " + settings.silenceLimit().toMillis() + " ms");
+        end("no heartbeat from the daemon for " + settings.silenceLimit().toMillis() + " ms");
         return;
       }
       long now = BootClock.system().millis();
@@ -253,7 +265,7 @@ final class JavaKeeper implements Keeper {
 
   @Override
   public void close() {
-    end("the keeper was closed");
+    end("the task supervisor was shut down");
     try {
       if (Thread.currentThread() != atExit) {
         Runtime.getRuntime().removeShutdownHook(atExit);

@@ -47,7 +47,7 @@ public interface Keeper extends AutoCloseable {
 
   /** Where bodies run that ask for memory or cores. */
   default BodyGroups groups() {
-    return BodyGroups.none("its keeper knows none");
+    return BodyGroups.none("the task supervisor does not support cgroups");
   }
 
   /**
@@ -55,7 +55,8 @@ public interface Keeper extends AutoCloseable {
    * to be told of it meanwhile is told then.
    */
   default KeeperBody adopt(long id, BodyListener listener) {
-    throw new KeeperException(KeeperException.Reason.ENDED, "nothing was left to be taken over");
+    throw new KeeperException(
+        KeeperException.Reason.ENDED, "the previous daemon left no tasks to take over");
   }
 
   /** What was left and is wanted has been adopted; all else is ended. */
@@ -70,7 +71,8 @@ public interface Keeper extends AutoCloseable {
    */
   default Handed handOver(Duration patience) {
     throw new KeeperException(
-        KeeperException.Reason.ENDED, "programs under " + supervision().text() + " end with it");
+        KeeperException.Reason.ENDED,
+        "tasks under " + supervision().text() + " cannot be handed over to a new daemon");
   }
 
   /**

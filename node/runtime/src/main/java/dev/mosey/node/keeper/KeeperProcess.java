@@ -76,7 +76,7 @@ sealed interface KeeperProcess {
       }
     }
     if (to < 0 || from < 0 || complaints < 0) {
-      throw new IOException("the pipes of the keeper are not to be found");
+      throw new IOException("cannot find the pipes to mosd-keeper");
     }
     return new Handed(
         pid(),

@@ -34,8 +34,9 @@ public final class Keepers {
       return NativeKeeper.start(binary.get(), settings, fence, onEnd);
     }
     LOG.warn(
-        "event=weak-supervision reason=\"no mosd-keeper found\" hint=\"install a C compiler and"
-            + " build again, or set mosd.keeper.path\"");
+        "event=weak-supervision reason=\"mosd-keeper not found, so tasks may outlive a daemon that"
+            + " is killed\" hint=\"install a C compiler and rebuild Mosey, or set"
+            + " mosd.keeper.path\"");
     return new JavaKeeper(settings, fence, onEnd);
   }
 
@@ -94,6 +95,6 @@ public final class Keepers {
     }
     throw new KeeperException(
         KeeperException.Reason.ENDED,
-        "mosd.keeper.path names " + named.get() + ", which can't be executed");
+        "invalid mosd.keeper.path: " + named.get() + " is not an executable file");
   }
 }

@@ -30,7 +30,7 @@ final class NativeBody implements KeeperBody {
   @Override
   public void leaseUntil(long bootMillis) {
     if (bootMillis <= 0) {
-      throw new IllegalArgumentException("no moment since boot: " + bootMillis);
+      throw new IllegalArgumentException("invalid lease deadline (ms since boot): " + bootMillis);
     }
     keeper.send(frames -> frames.setLease(id, bootMillis));
   }
@@ -48,7 +48,7 @@ final class NativeBody implements KeeperBody {
   @Override
   public void signal(int number, Scope scope) {
     if (number < 1 || number > 64) {
-      throw new IllegalArgumentException("no signal has the number " + number);
+      throw new IllegalArgumentException("invalid signal number " + number);
     }
     keeper.send(frames -> frames.signal(id, number, scope));
   }
@@ -80,7 +80,7 @@ final class NativeBody implements KeeperBody {
 
   private void grant(BodyStream stream, int bytes) {
     if (bytes < 0) {
-      throw new IllegalArgumentException("can't grant " + bytes + " bytes");
+      throw new IllegalArgumentException("cannot grant a negative credit of " + bytes + " bytes");
     }
     if (bytes > 0) {
       keeper.send(frames -> frames.credit(id, stream, bytes));
@@ -96,7 +96,7 @@ final class NativeBody implements KeeperBody {
     return switch (stream) {
       case STDIN -> stdinRoom;
       case CONTROL -> controlRoom;
-      case STDOUT, STDERR -> throw new IllegalArgumentException(stream + " takes no input");
+      case STDOUT, STDERR -> throw new IllegalArgumentException(stream + " is not an input stream");
     };
   }
 
@@ -106,7 +106,8 @@ final class NativeBody implements KeeperBody {
     int before = room.getAndUpdate(free -> free < bytes.length ? free : free - bytes.length);
     if (before < bytes.length) {
       throw new IllegalStateException(
-          "%d bytes for body %d, which has room for %d".formatted(bytes.length, id, before));
+          "cannot write %d bytes to workload %d: only %d bytes are free in its input window"
+              .formatted(bytes.length, id, before));
     }
     keeper.send(frames -> frames.input(id, stream, bytes));
   }
@@ -158,7 +159,7 @@ final class NativeBody implements KeeperBody {
       case Frames.LEASE_LAPSED -> listener.leaseLapsed(this);
       case Frames.FROZEN -> listener.frozen(this);
       case Frames.STOPPED -> listener.stopped(this);
-      case Frames.LOST -> listener.lost(this, "its warden has died");
+      case Frames.LOST -> listener.lost(this, "the task's supervisor process died");
       case Frames.ROOM -> {
         BodyStream stream = BodyStream.of(payload.get());
         roomOf(stream).addAndGet(payload.getInt());
@@ -167,7 +168,8 @@ final class NativeBody implements KeeperBody {
       case Frames.USAGE ->
           listener.usage(
               this, new BodyUsage(payload.getLong(), payload.getLong(), payload.getInt()));
-      default -> throw new IllegalStateException("a frame of type " + type + " from the keeper");
+      default ->
+          throw new IllegalStateException("unexpected frame type " + type + " from mosd-keeper");
     }
   }
 

@@ -101,7 +101,7 @@ final class NativeKeeper implements Keeper {
       keeper = new NativeKeeper(settings, fence, onEnd, process);
     } catch (IOException e) {
       throw new KeeperException(
-          KeeperException.Reason.ENDED, "can't start " + binary + ": " + e.getMessage(), e);
+          KeeperException.Reason.ENDED, "cannot start " + binary + ": " + e.getMessage(), e);
     }
     keeper.greet(binary.toString());
     return keeper;
@@ -126,7 +126,9 @@ final class NativeKeeper implements Keeper {
       return keeper;
     } catch (IOException e) {
       throw new KeeperException(
-          KeeperException.Reason.ENDED, "the keeper is gone: " + e.getMessage(), e);
+          KeeperException.Reason.ENDED,
+          "cannot take over mosd-keeper from the previous daemon: " + e.getMessage(),
+          e);
     }
   }
 
@@ -138,7 +140,7 @@ final class NativeKeeper implements Keeper {
     if (!awaitWelcome()) {
       process.destroyForcibly();
       throw new KeeperException(
-          KeeperException.Reason.ENDED, name + " does not answer: " + endReason());
+          KeeperException.Reason.ENDED, name + " is not responding: " + endReason());
     }
   }
 
@@ -165,7 +167,8 @@ final class NativeKeeper implements Keeper {
   public Handed handOver(Duration patience) {
     synchronized (queueLock) {
       if (ended) {
-        throw new KeeperException(KeeperException.Reason.ENDED, "the keeper has ended");
+        throw new KeeperException(
+            KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
       }
       queue.handOver(patience.toMillis());
       handing = true;
@@ -174,7 +177,8 @@ final class NativeKeeper implements Keeper {
     }
     try {
       if (!handed.await(END_SECONDS_MAX, TimeUnit.SECONDS)) {
-        throw new KeeperException(KeeperException.Reason.ENDED, "the keeper does not answer");
+        throw new KeeperException(
+            KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) is not responding");
       }
       reader.join();
       return process.handed(lastBody.get());
@@ -231,17 +235,19 @@ final class NativeKeeper implements Keeper {
     if (payload.length > settings.frameBytesMax()) {
       throw new KeeperException(
           KeeperException.Reason.TOO_LARGE,
-          "command and environment are %d bytes, more than %d"
+          "the command and its environment are too large: %d bytes (limit: %d)"
               .formatted(payload.length, settings.frameBytesMax()));
     }
     NativeBody body = new NativeBody(lastBody.incrementAndGet(), listener, this);
     synchronized (queueLock) {
       if (ended) {
-        throw new KeeperException(KeeperException.Reason.ENDED, "the keeper has ended");
+        throw new KeeperException(
+            KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) has exited");
       }
       if (queue.size() + payload.length > settings.queueBytesMax()) {
         throw new KeeperException(
-            KeeperException.Reason.BUSY, "too much waits for the keeper; try again later");
+            KeeperException.Reason.BUSY,
+            "too many requests are queued for mosd-keeper; try again later");
       }
       bodies.put(body.id(), body);
       queue.spawn(body.id(), payload);
@@ -266,7 +272,7 @@ final class NativeKeeper implements Keeper {
       }
       ended = true;
     }
-    giveUp("it reads nothing");
+    giveUp("not reading requests");
   }
 
   @Override
@@ -285,7 +291,7 @@ final class NativeKeeper implements Keeper {
     }
     if (heartbeatsUnanswered.incrementAndGet() > UNANSWERED_HEARTBEATS_MIN
         && now - answeredNanos > limit) {
-      giveUp("it does not answer");
+      giveUp("not answering heartbeats");
       return;
     }
     send(frames -> frames.plain(Frames.HEARTBEAT, 0));
@@ -303,7 +309,7 @@ final class NativeKeeper implements Keeper {
     if (closing.getAndSet(true)) {
       return;
     }
-    complaint = "mosd-keeper was killed: " + why;
+    complaint = "the daemon killed the task supervisor (mosd-keeper): " + why;
     LOG.error("event=keeper-killed pid={} reason=\"{}\"", process.pid(), why);
     process.destroyForcibly();
   }
@@ -414,7 +420,7 @@ final class NativeKeeper implements Keeper {
     }
     int size = buffer.getInt(buffer.position());
     if (size < 0 || size > Frames.CHUNK_BYTES + 1) {
-      throw new IllegalStateException("a frame of " + size + " bytes from the keeper");
+      throw new IllegalStateException("invalid frame size " + size + " from mosd-keeper");
     }
     if (buffer.remaining() < Frames.HEADER_BYTES + size) {
       return false;
@@ -432,7 +438,8 @@ final class NativeKeeper implements Keeper {
       case Frames.WELCOME -> {
         int version = payload.getInt();
         if (version != Frames.PROTOCOL_VERSION) {
-          throw new IllegalStateException("the keeper speaks version " + version);
+          throw new IllegalStateException(
+              "mosd-keeper uses unsupported protocol version " + version);
         }
         welcomed.countDown();
       }
@@ -448,7 +455,8 @@ final class NativeKeeper implements Keeper {
         if (body != null) {
           body.tell(type, payload);
         } else if (!isOfBefore(id)) {
-          throw new IllegalStateException("no body " + id + " can end");
+          throw new IllegalStateException(
+              "mosd-keeper reported the exit of unknown workload " + id);
         }
       }
       default -> {
@@ -456,7 +464,8 @@ final class NativeKeeper implements Keeper {
         if (body != null) {
           body.tell(type, payload);
         } else if (!isOfBefore(id)) {
-          throw new IllegalStateException("frame " + type + " for no body " + id);
+          throw new IllegalStateException(
+              "mosd-keeper sent frame type " + type + " for unknown workload " + id);
         }
       }
     }
@@ -468,7 +477,7 @@ final class NativeKeeper implements Keeper {
   }
 
   private String endReason() {
-    return complaint.isEmpty() ? "the keeper has ended" : complaint;
+    return complaint.isEmpty() ? "the task supervisor (mosd-keeper) has exited" : complaint;
   }
 
   private void finish() {
@@ -482,9 +491,10 @@ final class NativeKeeper implements Keeper {
       awaitExit();
     }
     FenceSweep.Result swept = FenceSweep.sweep(fence);
-    String text = closing.get() && complaint.isEmpty() ? "the keeper was closed" : endReason();
+    String text =
+        closing.get() && complaint.isEmpty() ? "the task supervisor was shut down" : endReason();
     if (!swept.left().isEmpty()) {
-      text += "; could not be killed: " + swept.left();
+      text += "; processes that could not be killed: " + swept.left();
       LOG.error("event=survivors processes=\"{}\"", swept.left());
     }
     String reason = text;

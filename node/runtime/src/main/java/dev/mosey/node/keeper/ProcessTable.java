@@ -77,7 +77,7 @@ final class ProcessTable {
         entry(directory).ifPresent(entry -> entries.put(entry.pid(), entry));
       }
     } catch (IOException | DirectoryIteratorException e) {
-      throw new IllegalStateException("can't read /proc: " + e.getMessage(), e);
+      throw new IllegalStateException("cannot read /proc: " + e.getMessage(), e);
     }
     return new ProcessTable(entries);
   }
@@ -176,7 +176,7 @@ final class ProcessTable {
       String text = Files.readString(PROC.resolve("loadavg"), StandardCharsets.US_ASCII).strip();
       return Long.parseLong(text.substring(text.lastIndexOf(' ') + 1));
     } catch (IOException | NumberFormatException e) {
-      throw new IllegalStateException("can't read /proc/loadavg: " + e.getMessage(), e);
+      throw new IllegalStateException("cannot read /proc/loadavg: " + e.getMessage(), e);
     }
   }
 

@@ -34,6 +34,6 @@ public final class Replacement {
     }
     SystemCalls.closeOnReplacement(next, Integer.MAX_VALUE);
     SystemCalls.execute(command);
-    throw new IllegalStateException(command.getFirst() + " could not take this program's place");
+    throw new IllegalStateException("cannot exec " + command.getFirst() + " to replace the daemon");
   }
 }

@@ -43,7 +43,7 @@ final class SystemCalls {
   static boolean kill(long pid, int number) {
     // 0 and -1 would reach our own group and everybody.
     if (pid == 0 || pid == -1) {
-      throw new IllegalArgumentException("no process has the id " + pid);
+      throw new IllegalArgumentException("invalid PID " + pid);
     }
     return call(() -> (int) KILL.invokeExact((int) pid, number)) == 0;
   }

@@ -98,7 +98,7 @@ class BodyGroupsTest {
   @Test
   void whereOthersRunInItsGroupOnlyRootCanMakeAnother() throws IOException {
     isIn("user.slice/session-3.scope", "41", "99");
-    assertThat(open(false).why()).contains("no control group of its own");
+    assertThat(open(false).why()).contains("no cgroup of its own");
     assertThat(open(false).make("alpha.17-1", FOUR_GB)).isNull();
     BodyGroups groups = open(true);
     assertThat(groups.make("alpha.17-1", FOUR_GB)).isEqualTo(top.resolve("mosey-alpha/alpha.17-1"));
@@ -117,7 +117,7 @@ class BodyGroupsTest {
   @Test
   void thereAreNoneWithoutVersionTwo() throws IOException {
     Files.delete(top.resolve("cgroup.controllers"));
-    assertThat(open(true).why()).contains("version 2");
+    assertThat(open(true).why()).contains("cgroup v2 is not available");
   }
 
   @Test

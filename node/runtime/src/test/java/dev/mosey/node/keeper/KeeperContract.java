@@ -181,7 +181,7 @@ abstract class KeeperContract {
     byte[] one = new byte[KeeperBody.INPUT_WINDOW_BYTES];
     assertThatThrownBy(() -> body.write(BodyStream.STDIN, one))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("room");
+        .hasMessageContaining("free in its input window");
     body.kill();
   }
 
@@ -400,7 +400,7 @@ abstract class KeeperContract {
     Keeping.awaitAtLeast(mark, 2);
     keeper.close();
     assertThat(Keeping.alive(mark)).isEmpty();
-    assertThat(Keeping.get(recorder.lost)).isEqualTo("the keeper was closed");
+    assertThat(Keeping.get(recorder.lost)).isEqualTo("the task supervisor was shut down");
     BodySpec spec = Keeping.shell("true").build();
     assertThatThrownBy(() -> keeper.spawn(spec, new Recorder()))
         .isInstanceOf(KeeperException.class);
@@ -413,7 +413,7 @@ abstract class KeeperContract {
         String mark = Keeping.newMark();
         Recorder recorder = new Recorder();
         if (Keeping.runsInTime(strict, mark, recorder)) {
-          assertThat(Keeping.get(recorder.lost)).contains("nothing heard from the daemon");
+          assertThat(Keeping.get(recorder.lost)).contains("no heartbeat from the daemon");
           assertThat(Keeping.alive(mark)).isEmpty();
           return;
         }

@@ -239,7 +239,8 @@ class KillMatrixTest {
       }
       wardens().forEach(KillMatrixTest::kill);
       for (BodyKind kind : BodyKind.values()) {
-        assertThat(Keeping.get(recorders.get(kind).lost)).isEqualTo("its warden has died");
+        assertThat(Keeping.get(recorders.get(kind).lost))
+            .isEqualTo("the task's supervisor process died");
         assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
       }
       // The keeper goes on with new wardens.
@@ -257,7 +258,8 @@ class KillMatrixTest {
       keeper.spawn(BodyKind.FORKING_FOREVER.spec(mark).build(), recorder);
       BodyKind.FORKING_FOREVER.awaitInFull(mark);
       kill(keeper.pid());
-      assertThat(Keeping.get(recorder.lost)).isEqualTo("the keeper has ended");
+      assertThat(Keeping.get(recorder.lost))
+          .isEqualTo("the task supervisor (mosd-keeper) has exited");
       assertThat(Keeping.alive(BodyKind.FORKING_FOREVER.mark(mark))).isEmpty();
     }
   }

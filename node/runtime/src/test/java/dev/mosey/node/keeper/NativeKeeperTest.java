@@ -221,7 +221,7 @@ class NativeKeeperTest extends KeeperContract {
     BodySpec spec = BodySpec.of("/bin/echo", "x".repeat(2 << 20)).build();
     assertThatThrownBy(() -> keeper.spawn(spec, new Recorder()))
         .isInstanceOf(KeeperException.class)
-        .hasMessageContaining("more than 1048576");
+        .hasMessageContaining("bytes (limit: 1048576)");
     BodySpec tooLongForTheKernel = BodySpec.of("/bin/echo", "x".repeat(500_000)).build();
     BodyRefusal refusal = Keeping.get(run(tooLongForTheKernel).refused);
     assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.NOT_EXECUTABLE);
@@ -419,10 +419,10 @@ class NativeKeeperTest extends KeeperContract {
           stopped.heartbeat();
           return end.isDone();
         });
-    if (end.join().contains("nothing heard")) {
+    if (end.join().contains("no heartbeat from the daemon")) {
       return false;
     }
-    assertThat(end.join()).contains("does not answer");
+    assertThat(end.join()).contains("not answering heartbeats");
     assertThat(recorder.lost).isCompleted();
     assertThat(Keeping.alive(mark)).isEmpty();
     return true;
@@ -443,8 +443,8 @@ class NativeKeeperTest extends KeeperContract {
     String text = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(text)
         .isEqualTo(
-            "mosd-keeper: an unknown or malformed frame (frame of type 99 with 0 bytes for body 5):"
-                + " ending all bodies\n");
+            "mosd-keeper: unknown or malformed frame (frame type 99, 0 bytes, workload 5);"
+                + " killing all tasks\n");
     assertThat(process.exitValue()).isEqualTo(2);
   }
 
@@ -453,6 +453,6 @@ class NativeKeeperTest extends KeeperContract {
     KeeperSettings settings = Keeping.settings(Duration.ofMinutes(1));
     assertThatThrownBy(() -> NativeKeeper.start(Path.of("/bin/true"), settings, "test", _ -> {}))
         .isInstanceOf(KeeperException.class)
-        .hasMessageStartingWith("/bin/true does not answer");
+        .hasMessageStartingWith("/bin/true is not responding");
   }
 }

@@ -168,7 +168,7 @@ class OtherUserTest {
     Recorder denied = new Recorder();
     keeper.spawn(Keeping.shell("true").as(nobody).build(), denied);
     assertThat(Keeping.get(denied.refused).reason()).isEqualTo(BodyRefusal.Reason.USER);
-    assertThat(Keeping.get(denied.refused).text()).startsWith("the account of its user: ");
+    assertThat(Keeping.get(denied.refused).text()).startsWith("PAM rejected the user's account: ");
   }
 
   private Path program(String name, String script) throws IOException {

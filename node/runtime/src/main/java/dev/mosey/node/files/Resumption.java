@@ -19,7 +19,7 @@ public record Resumption(ProcessId task, int incarnation, String mark, boolean w
   /** Rejects a mark that could not be part of a file name. It comes from the task's image. */
   public Resumption {
     if (!mark.matches("[0-9a-f]{1,64}")) {
-      throw new IllegalArgumentException("the checkpoint has an invalid mark");
+      throw new IllegalArgumentException("the checkpoint has an invalid rollback marker");
     }
   }
 }

@@ -77,7 +77,8 @@ interface Body {
 
   /** What the next daemon needs to go on with it; only of a body that lives outside of this one. */
   default HandedOver.Kept keep() {
-    throw new UnsupportedOperationException("it ends with its daemon");
+    throw new UnsupportedOperationException(
+        "this kind of task cannot be handed over to a new daemon");
   }
 
   /**
@@ -86,7 +87,8 @@ interface Body {
    * @return why it can't and is to be ended, or null
    */
   default String adopt(HandedOver.Kept kept, long leaseBootMillis) {
-    throw new UnsupportedOperationException("it ended with its daemon");
+    throw new UnsupportedOperationException(
+        "this kind of task cannot be taken over from a previous daemon");
   }
 
   /** This is how it has ended, for whoever has its streams; only after {@link BodyEvent.Ended}. */

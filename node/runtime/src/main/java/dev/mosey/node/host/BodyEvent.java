@@ -31,7 +31,8 @@ sealed interface BodyEvent {
 
     /** The system's own words do not say what is missing. */
     static Refused of(RefusalCode code, BodyRefusal refusal) {
-      String what = code == RefusalCode.NO_DIRECTORY ? "the job's directory: " : "";
+      String what =
+          code == RefusalCode.NO_DIRECTORY ? "cannot enter the job's working directory: " : "";
       return new Refused(code, what + refusal.text());
     }
   }

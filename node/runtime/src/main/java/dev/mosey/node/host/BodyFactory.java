@@ -201,7 +201,7 @@ final class BodyFactory {
   /** Why this node can't run such a job, or null: to be known before it moves to here. */
   String unable(JobSpec spec) {
     if (diskFull) {
-      return "its disk is full";
+      return "the node's disk is full";
     }
     String unable = parts.users().unable(spec.user());
     if (unable != null) {
@@ -213,8 +213,8 @@ final class BodyFactory {
                   || spec.exports() != null
                   || parts.users().hasDirectory(spec.user(), Path.of(spec.cwd()))
               ? null
-              : "it has no directory " + spec.cwd();
-      case UNKNOWN -> "it can't run this kind of program";
+              : "no such directory: " + spec.cwd();
+      case UNKNOWN -> "the node does not support this kind of job";
     };
   }
 
@@ -365,7 +365,7 @@ final class BodyFactory {
             BodySurroundings.of(
                 "MOSEY_ID", other, parts.users().account(spec.user()), task != null);
         if (there.isEmpty()) {
-          String why = other + " has no process on " + place.node();
+          String why = other + " has no running process on " + place.node();
           return new ProcessCommand.Ready(null, new BodyEvent.Refused(RefusalCode.NOT_ABLE, why));
         }
         cwd = there.get().directory();
@@ -387,7 +387,7 @@ final class BodyFactory {
               mounted);
       return new ProcessCommand.Ready(maker(order), null);
     } catch (IOException | RuntimeException e) {
-      String why = "its environment can't be read: " + Lines.of(e);
+      String why = "cannot read the job's environment: " + Lines.of(e);
       return new ProcessCommand.Ready(null, new BodyEvent.Refused(RefusalCode.NO_IMAGE, why));
     }
   }
@@ -399,7 +399,8 @@ final class BodyFactory {
           isTrusted(order.spec())
               ? tell -> new InProcessBody(order, place, steps, tell)
               : tell -> new WorkerBody(order, place, pool, tell);
-      case UNKNOWN -> throw new IllegalArgumentException("this kind of program is unknown here");
+      case UNKNOWN ->
+          throw new IllegalArgumentException("the node does not support this kind of job");
     };
   }
 
@@ -419,7 +420,8 @@ final class BodyFactory {
           ready.failed() == null
               && pid != 0
               && !BodySurroundings.isOf(parts.users().account(start.spec().user()), pid);
-      String why = "it ran as another user than it does now";
+      String why =
+          "the task was started under a different user account than the new daemon would use";
       return isStranger
           ? new ProcessCommand.Ready(null, new BodyEvent.Refused(RefusalCode.NOT_ABLE, why))
           : ready;
@@ -486,7 +488,7 @@ final class BodyFactory {
     boolean comes = failure == null || cause(failure) instanceof TimeoutException;
     return comes || missing(spec).isEmpty()
         ? null
-        : "it can't get what the program needs: " + Lines.of(cause(failure));
+        : "the node cannot fetch the job's input files: " + Lines.of(cause(failure));
   }
 
   /** All others that were expected will not come. */
@@ -577,7 +579,7 @@ final class BodyFactory {
                 return noteBrought(stored);
               }
               throw new IllegalArgumentException(
-                  "the image that came is not the one that was named");
+                  "the received checkpoint does not match its checksum");
             },
             blocking)
         .thenCompose(stored -> parts.source().fetch(List.of(from), stored));

@@ -66,7 +66,7 @@ final class CheckpointDirectory {
   List<DirectoryImage.Left> unpackBut(Blob image, Pattern name, long bytesMin) throws IOException {
     try (FileChannel bytes = place.blobs().read(image.sha256())) {
       if (bytes == null) {
-        throw new NoSuchFileException("its image is not here");
+        throw new NoSuchFileException("the checkpoint is not stored on this node");
       }
       return users.as(
           user,

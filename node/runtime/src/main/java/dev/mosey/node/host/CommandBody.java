@@ -200,7 +200,8 @@ final class CommandBody implements Body {
     }
     attachment = place.attachments().adopt(order.id(), left -> program(running, left));
     return attachment == null
-        ? "its host's daemon was replaced by one of another version, to which its streams were lost"
+        ? "the task's stdin and output streams were lost when the host's daemon was replaced by"
+              + " another version"
         : null;
   }
 
@@ -285,7 +286,7 @@ final class CommandBody implements Body {
     } catch (IllegalArgumentException e) {
       tell.accept(new BodyEvent.Refused(RefusalCode.NOT_ABLE, Lines.of(e)));
     } catch (IOException e) {
-      String what = spec.script() == null ? "" : "its script: ";
+      String what = spec.script() == null ? "" : "cannot prepare the job's script: ";
       tell.accept(new BodyEvent.Refused(BodyFactory.refusal(e).code(), what + Lines.of(e)));
     }
   }
@@ -427,7 +428,7 @@ final class CommandBody implements Body {
   @Override
   public synchronized void pause(int request) {
     if (running == null) {
-      tell.accept(new BodyEvent.NotPaused(request, "it does not run"));
+      tell.accept(new BodyEvent.NotPaused(request, "the task is not running"));
     } else if (saving != null && saving.unable() != null) {
       tell.accept(new BodyEvent.NotPaused(request, saving.unable()));
     } else if (saving != null) {
@@ -525,7 +526,7 @@ final class CommandBody implements Body {
       return;
     }
     if (rests) {
-      tell.accept(new BodyEvent.NotPaused(NO_WISH, "it stands still"));
+      tell.accept(new BodyEvent.NotPaused(NO_WISH, "the task is suspended"));
     } else if (saving != null && saving.unable() != null) {
       tell.accept(new BodyEvent.NotPaused(NO_WISH, saving.unable()));
     } else if (saving instanceof LiveSaving live) {

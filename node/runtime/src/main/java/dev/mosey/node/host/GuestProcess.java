@@ -251,7 +251,7 @@ final class GuestProcess {
               case ProcessCommand.Stop stop -> neverStarted(Exit.signal(15).withReason(stop.why()));
               case ProcessCommand.Kill kill -> neverStarted(Exit.signal(9).withReason(kill.why()));
               case ProcessCommand.Pause ignored -> {
-                pausing.giveUp("it is only starting");
+                pausing.giveUp("the task is still starting");
                 yield Behaviors.same();
               }
               case ProcessCommand.Rest rest -> {

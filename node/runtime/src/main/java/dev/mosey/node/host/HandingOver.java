@@ -103,7 +103,7 @@ final class HandingOver {
     switch (step) {
       case TooLate ignored -> {
         if (!keeperAsked) {
-          refuse("not all that ran here could be brought to a rest in time");
+          refuse("timed out waiting for the tasks on this node to be ready for the new daemon");
         }
       }
       case KeeperDone kept -> {

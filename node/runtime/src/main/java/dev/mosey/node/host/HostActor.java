@@ -282,7 +282,8 @@ final class HostActor {
               (done, failure) -> {
                 String lacks =
                     directory
-                        .getNow(Optional.of("it is still checking the job's working directory"))
+                        .getNow(
+                            Optional.of("the node is still checking the job's working directory"))
                         .orElseGet(() -> bodies.lacks(offer.spec(), failure));
                 context.getSelf().tell(new Warmed(offer.id(), lacks));
               });

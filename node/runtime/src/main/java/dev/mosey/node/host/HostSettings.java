@@ -135,7 +135,8 @@ public record HostSettings(
   private static Duration pause(Section host, String key, Duration most) {
     Duration pause = host.duration(key, Duration.ZERO, Duration.ofSeconds(10));
     if (pause.compareTo(most) > 0) {
-      host.refuse(key, key + " is longer than report-every", "make it shorter than that");
+      host.refuse(
+          key, key + " is longer than report-every", "lower " + key + " or raise report-every");
     }
     return pause;
   }

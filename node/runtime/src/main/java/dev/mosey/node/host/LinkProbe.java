@@ -123,12 +123,13 @@ public final class LinkProbe {
 
     @Override
     public void refused(dev.mosey.node.keeper.KeeperBody body, BodyRefusal refusal) {
-      at.completeExceptionally(new IllegalStateException("no program starts here: " + refusal));
+      at.completeExceptionally(
+          new IllegalStateException("cannot start the test program: " + refusal));
     }
 
     @Override
     public void lost(dev.mosey.node.keeper.KeeperBody body, String reason) {
-      at.completeExceptionally(new IllegalStateException("no program lives here: " + reason));
+      at.completeExceptionally(new IllegalStateException("lost the test program: " + reason));
     }
 
     @Override

@@ -38,11 +38,15 @@ sealed interface LiveAnswer {
       case "input" -> new Input();
       case "unable" -> new Unable(rest);
       case "refused" -> refused(rest);
-      case "directory" -> new NotStarted(RefusalCode.NO_DIRECTORY, "the job's directory: " + rest);
-      case "files" -> new NotStarted(RefusalCode.NOT_ABLE, "cannot use its home's files: " + rest);
+      case "directory" ->
+          new NotStarted(
+              RefusalCode.NO_DIRECTORY, "cannot enter the job's working directory: " + rest);
+      case "files" ->
+          new NotStarted(
+              RefusalCode.NOT_ABLE, "cannot access the job's files on the home node: " + rest);
       case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, rest);
       case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, rest);
-      default -> new Unable("it was not understood: " + line);
+      default -> new Unable("unexpected reply from mosd-live: " + line);
     };
   }
 
@@ -51,7 +55,8 @@ sealed interface LiveAnswer {
     return switch (number) {
       case "2", "20" -> new NotStarted(RefusalCode.NO_COMMAND, "No such file or directory");
       case "13" -> new NotStarted(RefusalCode.NOT_EXECUTABLE, "Permission denied");
-      default -> new NotStarted(RefusalCode.NOT_EXECUTABLE, "it can't be started: error " + number);
+      default ->
+          new NotStarted(RefusalCode.NOT_EXECUTABLE, "cannot execute the command: errno " + number);
     };
   }
 }

@@ -79,7 +79,7 @@ final class LiveKind {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(text);
       return HexFormat.of().formatHex(digest, 0, 6);
     } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every JDK has it", missing);
+      throw new IllegalStateException("SHA-256 is not available in this JDK", missing);
     }
   }
 

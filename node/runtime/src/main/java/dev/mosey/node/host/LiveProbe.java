@@ -51,10 +51,10 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
 
   private static LiveProbe tried(LiveTools tools) {
     if (tools.isOff()) {
-      return new LiveProbe("it is switched off: mosd.processes.live.criu", null);
+      return new LiveProbe("live migration is disabled by mosd.processes.live.criu", null);
     }
     if (!tools.starter().toFile().canExecute()) {
-      return new LiveProbe("this installation was built without it", null);
+      return new LiveProbe("this installation was built without mosd-live", null);
     }
     List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
     command.add("-p");
@@ -69,14 +69,14 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
       trial.getOutputStream().close();
       if (!trial.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
         trial.destroyForcibly();
-        return new LiveProbe("a program stands still when it is moved", null);
+        return new LiveProbe("the test migration timed out", null);
       }
       return read(new String(trial.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
-      return new LiveProbe("it can't be tried: " + Lines.of(e), null);
+      return new LiveProbe("cannot run the test migration: " + Lines.of(e), null);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      return new LiveProbe("it was not tried", null);
+      return new LiveProbe("the test migration was interrupted", null);
     }
   }
 
@@ -87,6 +87,7 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
       return new LiveProbe(null, null, parts.length < 2 ? null : parts[1], xsaveBytes);
     }
     String cure = parts.length < 3 || parts[2].isBlank() ? null : parts[2];
-    return new LiveProbe(parts.length < 2 ? "it can't be tried" : parts[1], cure);
+    return new LiveProbe(
+        parts.length < 2 ? "the test migration failed without an error message" : parts[1], cure);
   }
 }

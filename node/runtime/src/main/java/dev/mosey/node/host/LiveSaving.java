@@ -116,7 +116,7 @@ final class LiveSaving extends Saving {
       unable =
           "the job has been assigned a device ("
               + String.join(", ", order.devices().keySet())
-              + "), and a running program cannot be given another one";
+              + "), and a running program cannot switch to another device";
     }
     if (order.image() != null) {
       wholeAtMillis = order.image().wholeAtMillis();
@@ -220,10 +220,12 @@ final class LiveSaving extends Saving {
       return obstacle == null
           ? null
           : new BodyEvent.Refused(
-              RefusalCode.IMAGE_STALE, "its files cannot be rolled back: " + obstacle);
+              RefusalCode.IMAGE_STALE,
+              "cannot roll the job's files back to the checkpoint: " + obstacle);
     } catch (CompletionException e) {
       return new BodyEvent.Refused(
-          RefusalCode.FULL, "its home cannot prepare its files: " + Lines.of(e.getCause()));
+          RefusalCode.FULL,
+          "the home node cannot prepare the job's files: " + Lines.of(e.getCause()));
     }
   }
 

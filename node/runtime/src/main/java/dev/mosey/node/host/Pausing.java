@@ -96,7 +96,8 @@ final class Pausing {
   void over(int request, Body body) {
     if (request == wish && !standing) {
       body.unpause();
-      String why = "it reached no safe point, or was not packed, within its --grace";
+      String why =
+          "the task did not reach a safe point or finish its checkpoint within its --grace period";
       reportFailure(why);
       giveUp(why);
     }
@@ -169,7 +170,7 @@ final class Pausing {
       if (waitedLongEnough) {
         body.resume(packed);
         standing = false;
-        giveUp("its home takes no output now");
+        giveUp("the home node is not accepting the job's output right now");
       }
       return;
     }

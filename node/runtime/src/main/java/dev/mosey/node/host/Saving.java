@@ -233,7 +233,7 @@ class Saving {
       if (commits) {
         giveBack();
       }
-      tell.accept(new BodyEvent.NotPaused(request, "its checkpoint: " + Lines.of(e)));
+      tell.accept(new BodyEvent.NotPaused(request, "cannot store the checkpoint: " + Lines.of(e)));
       again.run();
     }
   }

@@ -94,7 +94,11 @@ public final class StoreMemory implements HostMemory {
                   books.put(each.home(), each);
                 }
               } catch (IOException e) {
-                throw new UncheckedIOException(file.path() + " is no list of books", e);
+                throw new UncheckedIOException(
+                    "cannot parse "
+                        + file.path()
+                        + ": expected a list of the job record IDs of home nodes",
+                    e);
               }
             });
   }
@@ -224,7 +228,7 @@ public final class StoreMemory implements HostMemory {
     try {
       kept = json.readValue(content, Kept.class);
     } catch (IOException e) {
-      throw new UncheckedIOException("an entry of the spool is no guest", e);
+      throw new UncheckedIOException("cannot parse a task record in the host's spool", e);
     }
     boolean ended = kept.exit() != null;
     Guest.Phase phase =

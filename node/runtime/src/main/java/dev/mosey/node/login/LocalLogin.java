@@ -93,10 +93,12 @@ public final class LocalLogin implements AutoCloseable {
         || others.contains(PosixFilePermission.GROUP_WRITE)
         || others.contains(PosixFilePermission.OTHERS_WRITE)) {
       throw new IOException(
-          directory + ", where people log in, must be the daemon's, and writable by nobody else");
+          "the login socket's directory "
+              + directory
+              + " must be owned by the daemon's user and writable only by that user");
     }
     if (Files.exists(socket, LinkOption.NOFOLLOW_LINKS) && isAnswered(socket)) {
-      throw new IOException(socket + " is another node's");
+      throw new IOException("the login socket " + socket + " is in use by another node");
     }
     Files.deleteIfExists(socket);
     ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -179,8 +181,8 @@ public final class LocalLogin implements AutoCloseable {
       return Problem.of(
           BAD_REQUEST,
           "bad_request",
-          "a token lives 1 s to " + Pass.LONGEST.toDays() + " days",
-          "say how many seconds, in one line");
+          "invalid token lifetime: expected 1 s to " + Pass.LONGEST.toDays() + " days",
+          "send the lifetime in seconds on a single line");
     }
     boolean administrator =
         user.equals("root")

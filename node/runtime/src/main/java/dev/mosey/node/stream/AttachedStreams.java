@@ -86,7 +86,8 @@ public final class AttachedStreams {
     try {
       return elsewhere.open(host, line);
     } catch (IOException failed) {
-      throw new StreamException(host + " can't be reached: " + failed.getMessage(), false, failed);
+      throw new StreamException(
+          "node " + host + " is unreachable: " + failed.getMessage(), false, failed);
     }
   }
 
@@ -106,7 +107,7 @@ public final class AttachedStreams {
       ProcessId id = ProcessId.parse(words[2]);
       Attachment attachment = here.await(id, Math.min(Long.parseLong(words[3]), 10_000));
       if (attachment == null) {
-        BlobServer.send(out, "NO it is not here");
+        BlobServer.send(out, "NO not found");
         return;
       }
       BlobServer.send(out, "OK");
@@ -116,7 +117,7 @@ public final class AttachedStreams {
         attachment.follow(Long.parseLong(words[4]), Long.parseLong(words[5]), out);
       }
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException malformed) {
-      BlobServer.send(out, "NO this is not a request for an attached program");
+      BlobServer.send(out, "NO malformed ATTACH request");
     }
   }
 }

@@ -364,7 +364,7 @@ public final class Attachment {
 
   private synchronized int enter(long stdout, long stderr) throws IOException {
     if (stdout > ends[0] || stderr > ends[1]) {
-      throw new IOException("the program has not written as much as its client has");
+      throw new IOException("the client asked to resume beyond the end of the task's output");
     }
     readers++;
     notifyAll();
@@ -429,7 +429,7 @@ public final class Attachment {
    */
   synchronized void take(AttachFrame frame) throws IOException {
     if (left) {
-      throw new IOException("its host restarts");
+      throw new IOException("the host's daemon is restarting");
     }
     switch (frame.kind()) {
       case AttachFrame.STDIN -> takeInput(frame);
@@ -466,7 +466,7 @@ public final class Attachment {
   }
 
   private static IOException outOfStep() {
-    return new IOException("standard input does not follow what came before");
+    return new IOException("stdin data arrived out of sequence");
   }
 
   private void takeInput(AttachFrame frame) throws IOException {
@@ -484,7 +484,7 @@ public final class Attachment {
       return;
     }
     if (inputWaits + fresh > 2L * AttachFrame.INPUT_WINDOW_BYTES) {
-      throw new IOException("more standard input than the window allows");
+      throw new IOException("stdin data exceeds the flow-control window");
     }
     input.add(
         fresh == bytes.length

@@ -163,7 +163,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   private void fetchFromAny(List<NodeName> from, Blob blob)
       throws IOException, InterruptedException {
     if (from.isEmpty()) {
-      throw new StreamException("nobody is known to have it", true, null);
+      throw new StreamException("no node is known to have the requested file", true, null);
     }
     StreamException last = null;
     StringBuilder said = new StringBuilder();
@@ -210,7 +210,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       Blob stored = blobs.put(source);
       if (!stored.equals(blob)) {
         // What came instead is named by nobody: the store's next sweep takes it.
-        throw new StreamException(node + " sent other bytes than " + blob.sha256(), true, null);
+        throw new StreamException(
+            node + " sent data that does not match the checksum " + blob.sha256(), true, null);
       }
     }
   }
@@ -241,7 +242,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       try {
         return MessageDigest.getInstance("SHA-256");
       } catch (NoSuchAlgorithmException missing) {
-        throw new IllegalStateException("every JDK has SHA-256", missing);
+        throw new IllegalStateException("SHA-256 is not available in this JDK", missing);
       }
     }
 
@@ -260,7 +261,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       digest.update(into, at, count);
       left -= count;
       if (left == 0 && !HexFormat.of().formatHex(digest.digest()).equals(blob.sha256())) {
-        throw new StreamException("other bytes came than " + blob.sha256(), true, null);
+        throw new StreamException(
+            "the received data does not match the checksum " + blob.sha256(), true, null);
       }
       return count;
     }
@@ -306,7 +308,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
           }
           retry(e);
         } catch (IOException e) {
-          retry(new StreamException(node + " can't be reached: " + e.getMessage(), false, e));
+          retry(
+              new StreamException("node " + node + " is unreachable: " + e.getMessage(), false, e));
         }
       }
     }

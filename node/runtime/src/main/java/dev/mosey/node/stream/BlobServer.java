@@ -126,7 +126,8 @@ public final class BlobServer implements AutoCloseable {
       Thread.ofVirtual().name("blob-server").start(() -> accept(socket));
       return address();
     } catch (IOException e) {
-      throw new UncheckedIOException("can't serve blobs at " + address + ": " + e.getMessage(), e);
+      throw new UncheckedIOException(
+          "cannot listen for file transfers on " + address + ": " + e.getMessage(), e);
     }
   }
 
@@ -219,19 +220,19 @@ public final class BlobServer implements AutoCloseable {
     }
     Matcher request = REQUEST.matcher(line);
     if (!request.matches()) {
-      send(out, "NO this is not a request for a blob");
+      send(out, "NO malformed request");
       return false;
     }
     String name = request.group(1);
     long offset = Long.parseLong(request.group(2));
     try (FileChannel file = blobs.read(name)) {
       if (file == null) {
-        send(out, "NO it is not here");
+        send(out, "NO not found");
         return true;
       }
       long left = file.size() - offset;
       if (left < 0) {
-        send(out, "NO it has only " + file.size() + " bytes");
+        send(out, "NO the file has only " + file.size() + " bytes");
         return true;
       }
       send(out, "OK " + left);
@@ -256,7 +257,7 @@ public final class BlobServer implements AutoCloseable {
     try (FileChannel file = blobs.read(name);
         FileChannel before = blobs.read(older)) {
       if (file == null) {
-        send(out, "NO it is not here");
+        send(out, "NO not found");
         return true;
       }
       send(out, "OK " + file.size());
@@ -282,7 +283,7 @@ public final class BlobServer implements AutoCloseable {
         return null;
       }
       if (line.length() == LINE_BYTES_MAX) {
-        throw new IOException("a line without an end");
+        throw new IOException("a protocol line is longer than " + LINE_BYTES_MAX + " bytes");
       }
       line.append((char) next);
     }

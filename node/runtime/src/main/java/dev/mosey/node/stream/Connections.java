@@ -134,7 +134,7 @@ public final class Connections implements AutoCloseable {
       out.write((line + "\n").getBytes(StandardCharsets.US_ASCII));
       String answer = BlobServer.readLine(link.in());
       if (answer == null) {
-        throw new EOFException("it closed the connection");
+        throw new EOFException("connection closed by the remote node");
       }
       accepted = answer.equals("OK");
       return accepted ? new Duplex(link.socket(), link.in(), out) : null;
@@ -158,15 +158,17 @@ public final class Connections implements AutoCloseable {
       link.socket().getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
       String answer = BlobServer.readLine(link.in());
       if (answer == null) {
-        throw new EOFException("it closed the connection");
+        throw new EOFException("connection closed by the remote node");
       }
       if (answer.startsWith("NO ")) {
         giveBack(link);
-        throw new StreamException(node + " says of the blob: " + answer.substring(3), true, null);
+        throw new StreamException(
+            node + " cannot send the requested file: " + answer.substring(3), true, null);
       }
       if (!answer.equals("OK " + bytes)) {
         close(link);
-        throw new StreamException(node + " has another length than was named", true, null);
+        throw new StreamException(
+            node + " reported an unexpected size for the requested file", true, null);
       }
       return new Transfer(link);
     } catch (StreamException e) {
@@ -188,7 +190,8 @@ public final class Connections implements AutoCloseable {
       lasting |= cause instanceof GeneralSecurityException;
     }
     return lasting
-        ? new StreamException(node + " has another key: " + failure.getMessage(), true, failure)
+        ? new StreamException(
+            node + " has a different cluster key: " + failure.getMessage(), true, failure)
         : failure;
   }
 
@@ -250,7 +253,7 @@ public final class Connections implements AutoCloseable {
     int read(byte[] into, int at, int length) throws IOException {
       int count = link.in().read(into, at, length);
       if (count < 0) {
-        throw new EOFException("it closed the connection");
+        throw new EOFException("connection closed by the remote node");
       }
       return count;
     }

@@ -123,7 +123,8 @@ public final class Differences {
     for (long at = in.readLong(); at != END; at = in.readLong()) {
       int count = in.readInt();
       if (at < 0 || count < 0 || count > BLOCK_BYTES || at > length - count) {
-        throw new IOException("a difference of " + count + " bytes at " + at);
+        throw new IOException(
+            "invalid block in a delta transfer: " + count + " bytes at offset " + at);
       }
       in.readFully(bytes, 0, count);
       ByteBuffer block = ByteBuffer.wrap(bytes, 0, count);
@@ -132,7 +133,12 @@ public final class Differences {
       }
     }
     if (file.size() < length) {
-      throw new EOFException("only " + file.size() + " bytes came");
+      throw new EOFException(
+          "incomplete delta transfer: the file has only "
+              + file.size()
+              + " of "
+              + length
+              + " bytes");
     }
     file.truncate(length);
   }

@@ -89,9 +89,9 @@ public final class ManyUsers implements Users {
 
   private String refused(String user, Account account) {
     if (account == null) {
-      return "it has no user " + user;
+      return "no such user: " + user;
     }
-    return account.isRoot() && !rootToo ? "it runs no jobs of root" : null;
+    return account.isRoot() && !rootToo ? "the node does not run jobs as root" : null;
   }
 
   /** Null when there is none. What was said a while ago counts while it is asked for again. */
@@ -107,7 +107,7 @@ public final class ManyUsers implements Users {
     try {
       return asked.get(patienceNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException late) {
-      throw new IOException("it can't find out now who " + user + " is", late);
+      throw new IOException("timed out looking up user " + user, late);
     } catch (ExecutionException failed) {
       throw new IOException(failed.getCause().getMessage(), failed);
     } catch (InterruptedException e) {

@@ -72,7 +72,7 @@ final class NameService {
       int error = (int) FIND.invokeExact(text, found, buffer, (long) BUFFER_BYTES, result);
       boolean isThere = !result.get(ValueLayout.ADDRESS, 0).equals(MemorySegment.NULL);
       if (error != 0 && !isUnknown(error)) {
-        throw new IOException("this machine can't say who " + name + " is: error " + error);
+        throw new IOException("cannot look up user " + name + ": errno " + error);
       }
       if (!isThere) {
         return null;
@@ -110,6 +110,6 @@ final class NameService {
         return found;
       }
     }
-    throw new IOException("a user belongs to more than " + GROUPS_MAX + " groups");
+    throw new IOException("the user belongs to more than " + GROUPS_MAX + " groups");
   }
 }

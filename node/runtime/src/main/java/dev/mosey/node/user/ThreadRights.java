@@ -77,7 +77,7 @@ final class ThreadRights {
   static void take(int user, int group, List<Integer> groups) throws IOException {
     boolean taken = setGroups(groups) && set(GROUP, group) && set(USER, user) && allow(user == 0);
     if (!taken) {
-      throw new IOException("this node can't act for its users: it must run as root");
+      throw new IOException("cannot access files as another user: the daemon must run as root");
     }
   }
 

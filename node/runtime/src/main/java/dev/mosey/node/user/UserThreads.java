@@ -65,7 +65,8 @@ final class UserThreads {
   <T> T as(Account account, long patienceNanos, Work<T> work) throws IOException {
     if (Thread.currentThread() instanceof Acting acting && acting.account != null) {
       if (acting.account.user() != account.user()) {
-        throw new IllegalStateException("it acts for " + acting.account.name() + " already");
+        throw new IllegalStateException(
+            "this thread is already acting as user " + acting.account.name());
       }
       return work.done();
     }
@@ -77,7 +78,8 @@ final class UserThreads {
     try {
       boolean hangs = lane.stuck.get() >= STUCK_MAX;
       if (hangs || !lane.places.tryAcquire(patienceNanos, TimeUnit.NANOSECONDS)) {
-        throw new IOException("earlier files of " + account.name() + " do not answer yet");
+        throw new IOException(
+            "earlier file operations of user " + account.name() + " are still blocked");
       }
       threads.execute(
           () -> {
@@ -91,7 +93,8 @@ final class UserThreads {
     } catch (TimeoutException late) {
       lane.stuck.incrementAndGet();
       done.whenComplete((result, failure) -> lane.stuck.decrementAndGet());
-      throw new IOException("it does not answer: a pipe, or a file system that hangs?", late);
+      throw new IOException(
+          "file access timed out; the path may be a named pipe or on a hung file system", late);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
@@ -121,7 +124,8 @@ final class UserThreads {
       done.completeExceptionally(failure);
     }
     if (!isItself) {
-      throw new IllegalStateException("a thread can't be used any more"); // its pool replaces it
+      // The pool replaces this thread.
+      throw new IllegalStateException("cannot restore the daemon's credentials");
     }
   }
 

@@ -106,7 +106,8 @@ class CommandTest {
     bench.start(HostSpecs.in(directory + "/nowhere", "true"), null);
     BodyFailedToStart lacksDirectory = bench.await(BodyFailedToStart.class);
     assertThat(lacksDirectory.code()).isEqualTo(RefusalCode.NO_DIRECTORY);
-    assertThat(lacksDirectory.why()).startsWith("the job's directory: No such file");
+    assertThat(lacksDirectory.why())
+        .startsWith("cannot enter the job's working directory: No such file");
     bench.start(HostSpecs.command(MoveMode.NEVER, "no-such-command-here"), null);
     assertThat(bench.await(BodyFailedToStart.class).code()).isEqualTo(RefusalCode.NO_COMMAND);
     bench.start(HostSpecs.command(MoveMode.NEVER, text.toString()), null);
@@ -119,7 +120,7 @@ class CommandTest {
     Blob noJson = bench.blobs.put("hello".getBytes(StandardCharsets.UTF_8));
     bench.start(HostSpecs.with(noJson, null, 0, "true"), null);
     BodyFailedToStart failed = bench.await(BodyFailedToStart.class);
-    assertThat(failed.why()).startsWith("its environment can't be read").doesNotContain("\n");
+    assertThat(failed.why()).startsWith("cannot read the job's environment").doesNotContain("\n");
   }
 
   @Test
@@ -406,7 +407,7 @@ class CommandTest {
     bench.await(BodyStarted.class);
     awaitOutput("ready");
     process.tell(new ProcessCommand.Pause(true));
-    assertThat(bench.await(BodyPauseFailed.class).why()).contains("no safe point");
+    assertThat(bench.await(BodyPauseFailed.class).why()).contains("did not reach a safe point");
     Files.createFile(go);
     assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.code(3));
   }
@@ -443,7 +444,8 @@ class CommandTest {
     bench.await(BodyStarted.class);
     awaitOutput("ready");
     process.tell(new ProcessCommand.Pause(true));
-    assertThat(bench.await(BodyPauseFailed.class).why()).isEqualTo("its checkpoint: " + why);
+    assertThat(bench.await(BodyPauseFailed.class).why())
+        .isEqualTo("cannot store the checkpoint: " + why);
     assertThat(bench.await(BodyEnded.class).exit()).isEqualTo(Exit.code(7));
   }
 

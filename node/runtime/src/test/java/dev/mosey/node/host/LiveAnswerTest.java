@@ -12,8 +12,8 @@ class LiveAnswerTest {
     assertThat(LiveAnswer.of("saved")).isEqualTo(new LiveAnswer.Saved());
     assertThat(LiveAnswer.of("kept")).isEqualTo(new LiveAnswer.Kept());
     assertThat(LiveAnswer.of("input")).isEqualTo(new LiveAnswer.Input());
-    assertThat(LiveAnswer.of("unable it uses io_uring"))
-        .isEqualTo(new LiveAnswer.Unable("it uses io_uring"));
+    assertThat(LiveAnswer.of("unable the job uses io_uring"))
+        .isEqualTo(new LiveAnswer.Unable("the job uses io_uring"));
     assertThat(LiveAnswer.of("plain no namespaces"))
         .isEqualTo(new LiveAnswer.Plain("no namespaces"));
   }

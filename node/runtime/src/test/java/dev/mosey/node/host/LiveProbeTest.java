@@ -22,7 +22,7 @@ class LiveProbeTest {
   void aNodeWithoutTheProgramsRunsAllElse() {
     Path nowhere = Path.of("/nonexistent");
     assertThat(LiveProbe.of(new LiveTools(nowhere, nowhere, "criu", false)).why())
-        .isEqualTo("this installation was built without it");
+        .isEqualTo("this installation was built without mosd-live");
     assertThat(LiveProbe.of(new LiveTools(nowhere, nowhere, "off", false)).isAble()).isFalse();
   }
 }

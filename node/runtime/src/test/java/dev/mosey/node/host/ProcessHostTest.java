@@ -174,7 +174,7 @@ class ProcessHostTest {
       FileBlobs gamma = two.blobs.get(TwoHosts.GAMMA.node());
       gamma.full = true;
       two.await("the host has seen it", () -> two.look(TwoHosts.GAMMA).diskFull());
-      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("its disk is full");
+      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("the node's disk is full");
       gamma.full = false;
       two.await("the host has seen it", () -> !two.look(TwoHosts.GAMMA).diskFull());
       assertThat(two.move(kept.id, TwoHosts.BETA)).isNull();

@@ -59,7 +59,7 @@ class ProgramInputsTest {
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
       two.await("it runs", () -> two.home.runs(kept));
       Files.delete(atHome.path(script.sha256()));
-      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("can't get what the program needs");
+      assertThat(two.move(kept.id, TwoHosts.BETA)).contains("cannot fetch the job's input files");
       assertThat(two.home.runs(kept)).isTrue();
       assertThat(two.home.hostOf(kept)).isEqualTo(TwoHosts.BETA);
     }

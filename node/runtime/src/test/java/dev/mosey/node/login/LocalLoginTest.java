@@ -122,7 +122,8 @@ class LocalLoginTest {
     assertThat(socket).exists();
     try (LocalLogin login = open(socket)) {
       assertThat(login).isNotNull();
-      assertThatThrownBy(() -> open(socket)).hasMessage(socket + " is another node's");
+      assertThatThrownBy(() -> open(socket))
+          .hasMessage("the login socket " + socket + " is in use by another node");
     }
   }
 
@@ -147,7 +148,7 @@ class LocalLoginTest {
   void aDirectoryInWhichOthersCanWriteIsRefused() throws IOException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
     assertThatThrownBy(() -> open(directory.resolve("login")))
-        .hasMessageContaining("writable by nobody else");
+        .hasMessageContaining("writable only by that user");
   }
 
   @Test

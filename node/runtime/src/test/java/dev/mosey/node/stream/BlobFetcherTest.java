@@ -138,7 +138,7 @@ class BlobFetcherTest {
     assertThatThrownBy(() -> get(fetcher.fetch(List.of(ALPHA), missing)))
         .isInstanceOf(ExecutionException.class)
         .cause()
-        .hasMessage("alpha says of the blob: it is not here");
+        .hasMessage("alpha cannot send the requested file: not found");
   }
 
   @Test
@@ -147,7 +147,7 @@ class BlobFetcherTest {
     Files.write(theirs.path(blob.sha256()), bytes(100_000, 6));
     assertThatThrownBy(() -> get(fetcher.fetch(ALPHA, blob)))
         .cause()
-        .hasMessageContaining("alpha sent other bytes");
+        .hasMessageContaining("alpha sent data that does not match the checksum");
     assertThat(ours.has(blob.sha256())).isFalse();
   }
 
@@ -161,7 +161,8 @@ class BlobFetcherTest {
     assertThat(ours.has(blob.sha256())).isFalse();
     Files.write(theirs.path(blob.sha256()), bytes(300_000, 7));
     try (InputStream passing = fetcher.stream(ALPHA, blob)) {
-      assertThatThrownBy(passing::readAllBytes).hasMessageContaining("other bytes came than");
+      assertThatThrownBy(passing::readAllBytes)
+          .hasMessageContaining("the received data does not match the checksum");
     }
   }
 
@@ -171,7 +172,7 @@ class BlobFetcherTest {
     Blob longer = new Blob(blob.sha256(), 1001);
     assertThatThrownBy(() -> get(fetcher.fetch(ALPHA, longer)))
         .cause()
-        .hasMessageContaining("another length");
+        .hasMessageContaining("unexpected size");
   }
 
   @Test
@@ -239,7 +240,7 @@ class BlobFetcherTest {
     try (BlobFetcher stranger = fetcherTo(server.address(), otherKey)) {
       assertThatThrownBy(() -> get(stranger.fetch(ALPHA, blob)))
           .cause()
-          .hasMessageContaining("alpha has another key");
+          .hasMessageContaining("alpha has a different cluster key");
     }
     assertThat(ours.has(blob.sha256())).isFalse();
   }
@@ -282,7 +283,7 @@ class BlobFetcherTest {
     try (BlobFetcher away = fetcherTo(loopback(port), key)) {
       assertThatThrownBy(() -> get(away.fetch(ALPHA, blob)))
           .cause()
-          .hasMessageContaining("alpha can't be reached");
+          .hasMessageContaining("node alpha is unreachable");
     }
   }
 

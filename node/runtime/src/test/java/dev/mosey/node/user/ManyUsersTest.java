@@ -48,13 +48,14 @@ class ManyUsersTest {
     assertThat(ann.groups()).hasSize(2).contains(ann.group());
     // Unlike the question whether it can, this one waits for a slow name service.
     assertThatThrownBy(() -> users.account("mosey-nobody-has-this"))
-        .hasMessageContaining("no user");
-    assertThatThrownBy(() -> users.account("root")).hasMessageContaining("no jobs of root");
+        .hasMessageContaining("no such user");
+    assertThatThrownBy(() -> users.account("root"))
+        .hasMessageContaining("does not run jobs as root");
     ManyUsers withRoot = new ManyUsers(true, Duration.ofMinutes(1));
     withRoot.account("root");
     assertThat(users.unable("mosey-nobody-has-this"))
-        .isEqualTo("it has no user mosey-nobody-has-this");
-    assertThat(users.unable("root")).isEqualTo("it runs no jobs of root");
+        .isEqualTo("no such user: mosey-nobody-has-this");
+    assertThat(users.unable("root")).isEqualTo("the node does not run jobs as root");
     assertThat(withRoot.unable("root")).isNull();
   }
 
@@ -120,9 +121,9 @@ class ManyUsersTest {
     people.shell(ANN, "mkfifo " + pipe);
     for (int i = 0; i < 2; i++) {
       assertThatThrownBy(() -> users.as(ANN, () -> Files.readString(pipe)))
-          .hasMessageContaining("does not answer");
+          .hasMessageContaining("file access timed out");
     }
-    assertThatThrownBy(() -> users.as(ANN, () -> 1)).hasMessageContaining("do not answer yet");
+    assertThatThrownBy(() -> users.as(ANN, () -> 1)).hasMessageContaining("are still blocked");
     assertThat(users.as(BOB, () -> 1)).isEqualTo(1);
     // One writer frees all who wait; opened both ways it waits for nobody itself.
     people.shell(ANN, ": <> " + pipe);

@@ -118,10 +118,11 @@ public final class ExportPlanner {
       throw new IllegalArgumentException(path + " does not exist");
     }
     if (ExportRules.isSystemDirectory(real)) {
-      throw new IllegalArgumentException(path + " belongs to the operating system of each node");
+      throw new IllegalArgumentException(
+          path + " is a system directory, and each node uses its own");
     }
     if (Files.isDirectory(Path.of(real)) && !Files.isExecutable(Path.of(real))) {
-      throw new IllegalArgumentException("you have no permission to enter " + path);
+      throw new IllegalArgumentException("cannot enter " + path + ": permission denied");
     }
     return real;
   }

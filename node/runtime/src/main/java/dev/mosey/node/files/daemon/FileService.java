@@ -55,7 +55,8 @@ public final class FileService implements AutoCloseable {
       case MOUNT_DATA -> mounts.serveData(fields, connection);
       case SERVER_HELLO -> exports.serveControl(fields, connection);
       case SERVER_DATA -> exports.serveData(fields, connection);
-      default -> throw new IOException("unexpected hello " + hello);
+      default ->
+          throw new IOException("unexpected first message from a file helper process: " + hello);
     }
   }
 

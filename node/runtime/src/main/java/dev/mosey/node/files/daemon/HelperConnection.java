@@ -60,7 +60,7 @@ final class HelperConnection implements AutoCloseable {
   private ByteBuffer fill(ByteBuffer buffer) throws IOException {
     while (buffer.hasRemaining()) {
       if (channel.read(buffer) < 0) {
-        throw new EOFException("the helper has closed the connection");
+        throw new EOFException("the file helper process closed the connection");
       }
     }
     return buffer;

@@ -74,12 +74,14 @@ final class HelperPrograms {
     try (InputStream output = view.getInputStream()) {
       if (!view.waitFor(timeout)) {
         view.destroyForcibly();
-        return "mounting takes longer than " + timeout.toSeconds() + " s";
+        return "mounting timed out after " + timeout.toSeconds() + " s";
       }
       String line = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
       return view.exitValue() == 0
           ? null
-          : line.isEmpty() ? "mosd-view has failed" : line.replace("\t", "; fix: ");
+          : line.isEmpty()
+              ? "mosd-view failed without an error message"
+              : line.replace("\t", "; fix: ");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");

@@ -124,7 +124,8 @@ public final class HomeExports implements Home.PlacementListener {
   public CompletableFuture<Resumption.Answer> resume(Resumption request) throws IOException {
     Placement placement = placementOf(request.task().toString());
     if (placement == null || placement.incarnation() != request.incarnation()) {
-      throw new IOException("this attempt of " + request.task() + " is not placed");
+      throw new IOException(
+          "this attempt of " + request.task() + " is no longer assigned to a host");
     }
     JobSpec spec = placement.spec();
     undo.create(request.task(), spec.user());
@@ -275,7 +276,7 @@ public final class HomeExports implements Home.PlacementListener {
    * A request can cross the exit of an idle server. Failing it makes the host ask again at once.
    */
   private void failRequestsOf(String user) {
-    IOException ended = new IOException("the file server has ended");
+    IOException ended = new IOException("the home node's file server exited");
     tickets.values().stream()
         .filter(ticket -> ticket.user().equals(user))
         .forEach(ticket -> ticket.arrival().completeExceptionally(ended));

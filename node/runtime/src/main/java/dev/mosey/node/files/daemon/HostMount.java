@@ -65,7 +65,7 @@ public final class HostMount {
 
   private synchronized MountLayout layout() {
     if (layout == null) {
-      throw new IllegalArgumentException("the mount of the job's files is not ready");
+      throw new IllegalArgumentException("the job's files are not mounted yet");
     }
     return layout;
   }
@@ -155,7 +155,7 @@ public final class HostMount {
       }
       connection.send(Frame.of(Control.EXIT));
     } finally {
-      fail("the process that mounts its files has ended");
+      fail("the FUSE process that mounts the job's files exited");
     }
   }
 
@@ -185,7 +185,7 @@ public final class HostMount {
     if (tasks.isEmpty()
         && System.nanoTime() - usedNanos
             > (isSaturated ? Math.min(limit, ADOPTION_NANOS) : limit)) {
-      failure = "the mount of its files was removed";
+      failure = "the job's files were unmounted";
     }
     return failure != null;
   }

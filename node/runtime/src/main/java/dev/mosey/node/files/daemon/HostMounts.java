@@ -105,7 +105,7 @@ public final class HostMounts {
         .execute(
             () -> {
               if (!mount.ready().isDone()) {
-                mount.fail("the process that mounts its files does not respond");
+                mount.fail("the FUSE process that mounts the job's files is not responding");
               }
             });
     return mount;

@@ -54,17 +54,17 @@ final class MountProbe {
 
   private String obstacle() {
     if (!isEnabled) {
-      return "mounting is turned off there; fix: mosd.files.mount = on";
+      return "mounting is disabled on that node; fix: set mosd.files.mount = on";
     }
     if (!HelperPrograms.areInstalled()) {
-      return "its installation was built without mosd-view";
+      return "the node's installation was built without mosd-view";
     }
     try {
       List<String> probe = HelperPrograms.view("probe", List.of());
       return HelperPrograms.failure(
           HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
     } catch (IOException e) {
-      return "mosd-view cannot be started: " + e.getMessage();
+      return "cannot start mosd-view: " + e.getMessage();
     }
   }
 

@@ -47,7 +47,9 @@ final class PathAliases {
           }
           if (exported.stream().anyMatch(other -> directory.startsWith(other + "/"))) {
             throw new IllegalArgumentException(
-                alias + " is a link into another exported directory; use the path " + directory);
+                alias
+                    + " is a symbolic link into another exported directory; use the path "
+                    + directory);
           }
           aliases.put(alias, directory);
           exported.add(alias);
@@ -68,7 +70,7 @@ final class PathAliases {
         form = withFirstLinkResolved(form);
       }
     } catch (IOException changedMeanwhile) {
-      throw new IllegalArgumentException(path + " cannot be resolved", changedMeanwhile);
+      throw new IllegalArgumentException("cannot resolve the path " + path, changedMeanwhile);
     }
     return forms;
   }

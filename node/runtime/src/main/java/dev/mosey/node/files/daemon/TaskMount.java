@@ -79,7 +79,7 @@ public final class TaskMount {
   public void release() {
     mount.release(this);
     isLossReported.set(true);
-    lose("it was killed before its writes had reached its home");
+    lose("the task was killed before its writes reached the home node");
   }
 
   void repeatFinish() {

@@ -128,7 +128,8 @@ final class AttemptLifecycle {
           request,
           "the job holds a lock on "
               + FileNames.shown(held.getFirst().inode.path())
-              + ", which it can keep only in a migration between nodes that mount its files");
+              + ", which survives only a migration between nodes that mount the job's files from"
+              + " the home node");
       return;
     }
     for (Handle handle : List.copyOf(handles.all())) {
@@ -151,7 +152,9 @@ final class AttemptLifecycle {
     home.send(
         call,
         (errno, reply) ->
-            answer(request, errno == 0 ? "" : "its home cannot write the undo log of its files"));
+            answer(
+                request,
+                errno == 0 ? "" : "the home node cannot write the undo log for the job's files"));
   }
 
   /** Continues when the attempt's writes are at home, and its files and locks are released. */
@@ -171,7 +174,7 @@ final class AttemptLifecycle {
 
   /** Forgets an attempt, and fails the requests that it still waits for. */
   void release(Attempt attempt) {
-    attempt.lose("it has ended");
+    attempt.lose("the attempt has ended");
     attempts.remove(attempt);
     for (FuseRequest request : List.copyOf(device.blocked().values())) {
       if (request.attempt == attempt) {
@@ -191,7 +194,7 @@ final class AttemptLifecycle {
       boolean holdsLock = !locks.of(attempt).isEmpty();
       if (!CachePolicy.survivesNewSession(holdsLock, isUncertain, hasRebooted, changeAge)) {
         attempt.lose(
-            "its home's file server was restarted, so its "
+            "the home node's file server was restarted, so the task's "
                 + (holdsLock ? "locks were released" : "last writes may be lost"));
       } else if (!attempt.isLost()) {
         attach(attempt, () -> {});

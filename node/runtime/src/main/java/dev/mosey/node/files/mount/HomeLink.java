@@ -216,7 +216,7 @@ final class HomeLink {
 
   private static void complete(Call call, int errno, Frame fields) {
     if (call.attempt != null && errno == Op.FENCED && call.op != Op.DETACH) {
-      call.attempt.lose("its home no longer has this attempt placed on this node");
+      call.attempt.lose("the home node no longer assigns this attempt to this host");
     }
     if (call.attempt != null && call.op.isChange()) {
       call.attempt.lastChangeMillis = Mount.now();

@@ -118,11 +118,7 @@ final class LockHandover {
   String checkParked(Attempt attempt) {
     return locks.of(attempt).stream()
         .filter(owner -> attempt.handover == null || !attempt.handover.owners.contains(owner))
-        .map(
-            owner ->
-                "the job's lock on "
-                    + FileNames.shown(owner.inode.path())
-                    + " cannot be handed over")
+        .map(owner -> "cannot transfer the job's lock on " + FileNames.shown(owner.inode.path()))
         .findFirst()
         .orElse("");
   }

@@ -89,13 +89,13 @@ public final class UndoLog {
         return rollBack(index, new Rollback(tree));
       }
       if (wasRecorded) {
-        return "the record of its changes is gone, or has exceeded mosd.files.rollback-bytes";
+        return "the undo log is missing or has exceeded mosd.files.rollback-bytes";
       }
       mark(mark);
       return null;
     } catch (IOException | Errno e) {
       discard();
-      return "undoing its changes has failed: " + e.getMessage();
+      return "cannot apply the undo log: " + e.getMessage();
     }
   }
 
@@ -105,7 +105,7 @@ public final class UndoLog {
     if (!Files.exists(underWay)) {
       for (Segment segment : undone) {
         if (!segment.scan(rollback::consider)) {
-          return "the record of its changes is incomplete";
+          return "the undo log is incomplete";
         }
       }
       String obstacle = rollback.obstacle();
@@ -183,7 +183,7 @@ public final class UndoLog {
       discard();
     }
     if (bytes + more > bytesMax) {
-      block("it has overwritten or deleted more than mosd.files.rollback-bytes");
+      block("the job overwrote or deleted more data than mosd.files.rollback-bytes allows");
     }
     return isRecording();
   }

@@ -68,7 +68,7 @@ public final class UndoRecorder {
       return; // Its content was recorded when it lost its name.
     }
     if (!isNameOf(path, before)) {
-      log.block("it has changed " + FileNames.shown(path) + ", which has further hard links");
+      log.block("the job changed " + FileNames.shown(path) + ", which has other hard links");
       return;
     }
     if (before.type() != Flags.S_IFLNK) {
@@ -94,7 +94,10 @@ public final class UndoRecorder {
     Attributes before = tree.describe(file);
     String existing = tree.pathOf(file);
     if (!isNameOf(existing, before)) {
-      log.block("it has created the hard link " + FileNames.shown(path) + " to a removed name");
+      log.block(
+          "the job created the hard link "
+              + FileNames.shown(path)
+              + " to a file whose original name was deleted");
       return;
     }
     touch(existing, before);
@@ -115,7 +118,7 @@ public final class UndoRecorder {
             .findFirst()
             .orElse(null);
     if (other == null) {
-      log.block("it has removed " + FileNames.shown(path) + ", which has further hard links");
+      log.block("the job deleted " + FileNames.shown(path) + ", which has other hard links");
       return;
     }
     log.append(UndoRecord.of(UndoRecord.Kind.LINK, path, 0, other));
@@ -145,7 +148,7 @@ public final class UndoRecorder {
       return;
     }
     if (before.isDirectory() || isExchange) {
-      log.block("it has renamed the directory or exchanged the file " + FileNames.shown(from));
+      log.block("the job renamed the directory or swapped the file " + FileNames.shown(from));
       return;
     }
     log.append(UndoRecord.of(UndoRecord.Kind.RENAME, to, 0, from));
@@ -178,7 +181,8 @@ public final class UndoRecorder {
                 UndoRecord.Kind.DATA, path, at, 0, "", data.bytes().slice(0, (int) count)));
       }
     } catch (Errno unreadable) {
-      log.block("it has changed " + FileNames.shown(path) + ", which it may not read");
+      log.block(
+          "the job changed " + FileNames.shown(path) + ", which it has no permission to read");
     }
   }
 

@@ -124,9 +124,10 @@ class UndoLogTest {
         "foreign | echo 1 >>a                 | echo 2 >>a  | another program has also changed",
         "filled  | mkdir d                    | touch d/x   | another program has also changed",
         "revived | rm a                       | echo new >a | another program has also changed",
-        "large   | seq 300000 >a; echo 1 >a   | :           | more than mosd.files.rollback-bytes",
+        "large   | seq 300000 >a; echo 1 >a   | :           | more data than"
+            + " mosd.files.rollback-bytes",
         "renamed | mkdir d; mv d e            | :           | renamed the directory",
-        "linked  | rm twin                    | :           | further hard links"
+        "linked  | rm twin                    | :           | other hard links"
       })
   void nothingIsUndoneUnlessEverythingCanBe(
       String directory, String script, String other, String reason) throws IOException {
@@ -136,6 +137,6 @@ class UndoLogTest {
 
     assertThat(task.resume("a", true)).contains(reason);
     assertThat(onHome(directory, DESCRIBE)).isEqualTo(left);
-    assertThat(task.resume("b", true)).contains("record of its changes is gone");
+    assertThat(task.resume("b", true)).contains("the undo log is missing");
   }
 }

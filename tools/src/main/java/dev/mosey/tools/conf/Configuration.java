@@ -110,10 +110,10 @@ public final class Configuration {
       if (process.waitFor() == 0) {
         return JsonText.parse(out.strip());
       }
-      String said = err.lines().findFirst().orElse("it ended without a word");
-      throw Failure.refused("the configuration can't be read: " + said, null);
+      String said = err.lines().findFirst().orElse("the helper program failed without a message");
+      throw Failure.refused("cannot read the configuration: " + said, null);
     } catch (IOException | IllegalArgumentException failed) {
-      throw Failure.refused("the configuration can't be read: " + failed.getMessage(), null);
+      throw Failure.refused("cannot read the configuration: " + failed.getMessage(), null);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw Failure.refused("interrupted", null);
@@ -129,9 +129,9 @@ public final class Configuration {
             : home != null ? Path.of(home, "libexec", "configure") : null;
     if (found == null || !Files.isExecutable(found)) {
       throw Failure.refused(
-          "the program that reads configurations is not found"
-              + (found == null ? "" : ": " + found),
-          "MOSEY_CONFIGURE names it");
+          "cannot find the configuration helper"
+              + (found == null ? " (libexec/configure)" : " at " + found),
+          "set MOSEY_CONFIGURE to the path of libexec/configure");
     }
     return found;
   }

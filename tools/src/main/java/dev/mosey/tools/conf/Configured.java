@@ -32,7 +32,7 @@ record Configured(Run run, Path file, Imported imported) {
           table.row(List.of(key, text.isEmpty() ? "-" : text, variable == null ? from : variable));
         }
         run.table(table);
-        run.note(read.file() + (read.exists() ? "" : " is not there yet"));
+        run.note(read.file() + (read.exists() ? "" : " does not exist yet"));
       }
     }
     return 0;
@@ -42,7 +42,7 @@ record Configured(Run run, Path file, Imported imported) {
   int nothing(Configuration read) {
     if (run.mode().forPeople()) {
       remarks();
-      run.note("nothing to set: " + read.file() + " is as it was");
+      run.note("nothing to set: " + read.file() + " is unchanged");
     } else {
       print(read, List.of());
     }
@@ -73,12 +73,15 @@ record Configured(Run run, Path file, Imported imported) {
         for (String key : keys) {
           run.out().println(key + " = " + (written.text(key).isEmpty() ? "-" : written.text(key)));
           if (written.variable(key) != null) {
-            run.note(written.variable(key) + " is set, and wins over " + key);
+            run.note(written.variable(key) + " is set and overrides " + key);
           }
         }
-        run.note(written.file() + (written.changed() ? " is written" : " said so already"));
+        run.note(
+            written.changed()
+                ? "wrote " + written.file()
+                : written.file() + " already has these values");
         if (!running.isEmpty()) {
-          run.note(String.join(", ", running) + ": at the next start (mosixd restart)");
+          run.note("run 'mosixd restart' to apply the settings to " + String.join(", ", running));
         }
       }
     }
@@ -86,7 +89,7 @@ record Configured(Run run, Path file, Imported imported) {
 
   private void remarks() {
     imported.taken().forEach(run::note);
-    imported.leftOut().forEach(each -> run.note("left out: " + each));
+    imported.leftOut().forEach(each -> run.note("ignored: " + each));
   }
 
   private static JsonValue.Members json(Configuration read, List<String> keys) {

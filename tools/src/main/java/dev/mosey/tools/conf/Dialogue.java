@@ -40,9 +40,8 @@ final class Dialogue {
    * @throws Failure when the person leaves before its end; nothing has changed then
    */
   int hold() {
-    to.println("The configuration of your nodes: " + before.file());
-    to.println(
-        "An empty line keeps what is in brackets, - empties a list, Ctrl-C changes nothing.");
+    to.println("Editing the configuration of your nodes: " + before.file());
+    to.println("Enter keeps the value in brackets, - clears a list, Ctrl-C quits without saving.");
     while (true) {
       Mosconf.SETTINGS.forEach(this::ask);
       if (changed.isEmpty()) {
@@ -52,8 +51,8 @@ final class Dialogue {
       changed.forEach(
           (key, value) ->
               to.println(key + ": " + shown(before.text(key)) + " -> " + shown(text(value))));
-      if (!agrees(answer("Write this? [Y/n] "))) {
-        throw Failure.refused("nothing has changed", null);
+      if (!agrees(answer("Save these changes? [Y/n] "))) {
+        throw Failure.refused("cancelled: nothing was saved", null);
       }
       try {
         return result.write(changed);
@@ -63,7 +62,7 @@ final class Dialogue {
         if (wrong.hint() != null) {
           to.println("hint: " + wrong.hint());
         }
-        to.println("\nOnce more, please; nothing has changed yet.");
+        to.println("\nNothing was saved. Please correct your answers.");
       }
     }
   }
@@ -98,7 +97,7 @@ final class Dialogue {
       // as if it had ended
     }
     to.println();
-    throw Failure.refused("it ended before the last answer: nothing has changed", null);
+    throw Failure.refused("input ended before the last answer: nothing was saved", null);
   }
 
   private static boolean agrees(String answer) {

@@ -14,15 +14,21 @@ import java.util.Map;
 /** {@code mosconf}: the configuration of a user's nodes, by questions or by flags. */
 public final class Mosconf {
   private static final Option FILE =
-      Option.value("--file", "FILE", "Which; else MOSD_CONFIG's, else mosd.conf beside the key.")
+      Option.value(
+              "--file",
+              "FILE",
+              "Edit this file (default: $MOSD_CONFIG, or mosd.conf in the key directory).")
           .of(Values.FILE);
   private static final Option SET =
-      Option.value("--set", "KEY=VALUE", "Any other setting, like mosd.shutdown.drain=90s.").many();
+      Option.value("--set", "KEY=VALUE", "Change any other setting, e.g. mosd.shutdown.drain=90s.")
+          .many();
   private static final Option QUEUE =
-      Option.value("--import-queue", "FILE", "Takes what has an equal here from a queue.conf.")
+      Option.value(
+              "--import-queue", "FILE", "Import the supported settings from a MOSIX queue.conf.")
           .of(Values.FILE);
   private static final Option FREEZE =
-      Option.value("--import-freeze", "FILE", "Takes what has an equal here from a freeze.conf.")
+      Option.value(
+              "--import-freeze", "FILE", "Import the supported settings from a MOSIX freeze.conf.")
           .of(Values.FILE);
 
   /** What is asked for, in this order; each is a flag as well. */
@@ -30,48 +36,77 @@ public final class Mosconf {
       List.of(
           new Setting(
               "mosd.name",
-              Option.value("--name", "NAME", "This machine's node; auto: the short host name."),
+              Option.value(
+                  "--name", "NAME", "Set the node name (default: auto, the short host name)."),
               false),
           new Setting(
               "mosd.host",
-              Option.value("--host", "ADDR", "The address by which other machines reach it."),
+              Option.value(
+                  "--host",
+                  "ADDR",
+                  "Set the address at which other machines reach the node (default: 127.0.0.1)."),
               false),
           new Setting(
               "mosd.port",
-              Option.value("--port", "PORT", "Between nodes; of several here the first one's."),
+              Option.value(
+                  "--port",
+                  "PORT",
+                  "Set the node-to-node port of this machine's first node (default: 17355)."),
               false),
           new Setting(
               "mosd.http-port",
-              Option.value("--http-port", "PORT", "Of the HTTP interface; likewise."),
+              Option.value(
+                  "--http-port",
+                  "PORT",
+                  "Set the HTTP API port of this machine's first node (default: 7626)."),
               false),
           new Setting(
               "mosd.seed",
-              Option.value("--seed", "HOST:PORT", "A node to ask for a cluster.").many(),
+              Option.value(
+                      "--seed", "HOST:PORT", "Set the nodes to contact when joining a cluster.")
+                  .many(),
               true),
           new Setting(
               "mosd.slots",
-              Option.value("--slots", "N", "Processes at most; auto: one for each core."),
+              Option.value(
+                  "--slots",
+                  "N",
+                  "Limit how many tasks run at once (default: auto, one per core)."),
               false),
           new Setting(
               "mosd.role",
-              Option.value("--role", "ROLE", "home (keeps jobs), host (runs them); both.").many(),
+              Option.value(
+                      "--role",
+                      "ROLE",
+                      "Set the roles: home (queues jobs), host (runs tasks) (default: both).")
+                  .many(),
               true),
           new Setting(
               "mosd.label",
-              Option.value("--label", "L", "A word that jobs can ask for.").many(),
+              Option.value(
+                      "--label", "L", "Set the node labels that jobs can require with --where.")
+                  .many(),
               true),
           new Setting(
               "mosd.schedule.freeze.for-memory",
               Option.value(
-                  "--freeze-for-memory", "on|off", "Freezes the largest when memory is short."),
+                  "--freeze-for-memory",
+                  "on|off",
+                  "Freeze the largest task to disk when memory is low (default: off)."),
               false),
           new Setting(
               "mosd.schedule.freeze.memory-patience",
-              Option.value("--memory-patience", "D", "How long it must have been short, like 10s."),
+              Option.value(
+                  "--memory-patience",
+                  "D",
+                  "Freeze a task only after memory has been low this long (default: 10s)."),
               false),
           new Setting(
               "mosd.data",
-              Option.value("--data", "DIR", "Data directory of a machine's only node; auto.")
+              Option.value(
+                      "--data",
+                      "DIR",
+                      "Set the data directory, if this machine has only one node (default: auto).")
                   .of(Values.DIRECTORY),
               false));
 
@@ -107,23 +142,26 @@ public final class Mosconf {
     List<Option> options = new ArrayList<>();
     SETTINGS.forEach(setting -> options.add(setting.option()));
     options.addAll(List.of(SET, QUEUE, FREEZE, FILE));
-    return Run.command("mosconf", "Asks how your nodes are to be, and writes their configuration")
+    return Run.command("mosconf", "Show or edit the configuration of your nodes")
         .details(
-            "On a terminal and without options it asks, shows what is now, and an empty line keeps"
-                + " that; - empties a list. With any option nothing is asked: what is given is set,"
-                + " all else stays. Without either it shows what is now.",
-            "It writes mosd.conf beside the cluster's key (or the file of MOSD_CONFIG, or --file),"
-                + " which every node reads that you start afterwards; what else is in that file"
-                + " stays. The whole is checked first, as by mos_checkconf: when anything is wrong,"
-                + " all of it is said and nothing changes.",
-            "What mosixd start was given for a node (--host, --seed, ...) wins over the file. Name,"
-                + " addresses and ports go by it where mosixd start was given none.",
-            "Of MOSIX's queue.conf X (jobs for each processor), Z and N (what starts whatever the"
-                + " load) are taken, of freeze.conf the red and blue marks and the minimum of one"
-                + " class; what has no equal is listed with the reason. Keys of the cluster are"
-                + " moskey's, partner clusters setcl's.")
+            "On a terminal and without options, mosconf prompts for each setting and shows its"
+                + " current value. Press Enter to keep the value, or enter - to clear a list. With"
+                + " options that set or import values, mosconf changes only those settings and does"
+                + " not prompt. With neither such options nor a terminal, it prints the current"
+                + " settings.",
+            "mosconf edits mosd.conf in the key directory, or the file named by --file or"
+                + " MOSD_CONFIG, and keeps the file's other contents. Nodes read their"
+                + " configuration at startup. The whole file is validated first, as by"
+                + " mos_checkconf; if there are errors, all are reported and nothing is written.",
+            "Options given to 'mosixd start' (--host, --seed, ...) override the file. The name,"
+                + " address and ports in the file apply only where 'mosixd start' was given none.",
+            "From MOSIX's queue.conf, mosconf imports X (jobs per CPU), and Z and N (jobs that"
+                + " start regardless of load). From freeze.conf it imports the red and blue marks"
+                + " and the minimum of one class. Entries with no equivalent are listed with the"
+                + " reason. Use moskey to manage the cluster key and setcl to manage partner"
+                + " clusters.")
         .options(options.toArray(new Option[0]))
-        .exits("0:done", "1:refused: nothing has changed", "2:wrong usage")
+        .exits("0:success", "1:request refused; nothing was changed", "2:usage error")
         .examples(
             "mosconf",
             "mosconf --slots 8 --label fast --label ssd",
@@ -173,12 +211,14 @@ public final class Mosconf {
       int equals = each.indexOf('=');
       if (equals < 1 || !each.substring(0, equals).matches("[a-z][a-z0-9-]*(\\.[a-z0-9-]+)*")) {
         Path all = Path.of(System.getProperty("mosey.home", ""), "conf", "reference.conf");
-        throw Failure.usage("--set needs KEY=VALUE, was '" + each + "'", all + " has them");
+        throw Failure.usage(
+            "invalid value '" + each + "' for --set: expected KEY=VALUE",
+            "see " + all + " for all settings");
       }
       String key = each.substring(0, equals);
       String whole = key.startsWith("mosd.") ? key : "mosd." + key;
       if (values.containsKey(whole)) {
-        throw Failure.usage(whole + " was given twice", null);
+        throw Failure.usage(whole + " was given more than once", null);
       }
       values.put(whole, each.substring(equals + 1));
     }

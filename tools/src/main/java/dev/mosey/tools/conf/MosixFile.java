@@ -64,7 +64,7 @@ final class MosixFile {
       queueLine(words);
     }
     if (values.isEmpty() && leftOut.isEmpty() && faults.isEmpty()) {
-      leftOut.add(name + ": there is no line in it that says anything, so nothing is set");
+      leftOut.add(name + ": the file has no entries, so nothing is set");
     }
     return this;
   }
@@ -74,14 +74,14 @@ final class MosixFile {
       case "X" -> {
         Integer each = words.length == 2 ? number(words[1], 1, PER_PROCESSOR_MOST) : null;
         if (each == null) {
-          fault("X has one number from 1 to " + PER_PROCESSOR_MOST);
+          fault("invalid X line: expected one number from 1 to " + PER_PROCESSOR_MOST);
         } else {
           values.put("mosd.slots", Integer.toString(each * processors));
           taken.add(
-              at("X " + each + " is mosd.slots = " + each * processors)
-                  + " here, with "
+              at("imported X " + each + " as mosd.slots = " + each * processors)
+                  + " (this machine has "
                   + processors
-                  + (processors == 1 ? " processor" : " processors"));
+                  + (processors == 1 ? " CPU)" : " CPUs)"));
         }
       }
       case "Z" -> startNow(words, "urgent", 2);
@@ -89,23 +89,25 @@ final class MosixFile {
         startNow(words, "each-user", 3);
         if (words.length == 3) {
           leftOut(
-              "N's limit of " + words[2] + " MB: the first jobs start whatever memory they want");
+              "N's memory limit of "
+                  + words[2]
+                  + " MB: a user's first jobs start regardless of their memory use");
         }
       }
       case "C" ->
           leftOut(
-              "C (the queue's host): every node with the role home keeps its own part; qmd start"
-                  + " starts one that does nothing else");
+              "C (queue manager host): every home node keeps its own part of the queue; run 'qmd"
+                  + " start' for a queue-only node");
       case "P" ->
           leftOut(
-              "P (priority of what is submitted here): it is 50 everywhere; mosq submit -p sets"
-                  + " another");
+              "P (default priority): the default is always 50; use 'mosq submit -p' to set a job's"
+                  + " priority");
       case "U", "V" ->
           leftOut(
               words[0]
-                  + " (limits and shares of users): shares even out by themselves here; the"
-                  + " settings mosd.books.each-user and mosd.books.users have limits");
-      default -> leftOut("'" + words[0] + "' is no line of queue.conf that is known");
+                  + " (user limits and shares): fair share is automatic; set limits with"
+                  + " mosd.books.each-user and mosd.books.users");
+      default -> leftOut("unknown queue.conf keyword '" + words[0] + "'");
     }
   }
 
@@ -114,20 +116,21 @@ final class MosixFile {
     boolean some = words.length > 1 && words.length <= wordsMost;
     Integer first = some ? number(words[1], 0, START_NOW_MOST) : null;
     if (first == null) {
-      fault(words[0] + " has a number from 0 to " + START_NOW_MOST);
+      fault("invalid " + words[0] + " line: expected a number from 0 to " + START_NOW_MOST);
     } else {
       values.put(START_NOW + key, first.toString());
       taken.add(
           at(
-              words[0]
+              "imported "
+                  + words[0]
                   + " "
                   + first
-                  + " is "
+                  + " as "
                   + START_NOW
                   + key
                   + " = "
                   + first
-                  + ", for each home"));
+                  + " (per home node)"));
     }
   }
 
@@ -136,24 +139,27 @@ final class MosixFile {
     boolean marks = false;
     for (String[] words : words(lines)) {
       if (words[0].startsWith("/")) {
-        leftOut(words[0] + ": what is frozen waits in its home's data directory (mosd.data)");
+        leftOut(
+            words[0] + ": frozen tasks are stored in their home node's data directory (mosd.data)");
         continue;
       }
       List<Integer> fields = numbers(words);
       if (fields.isEmpty()) {
-        fault("a class has 4 to 9 whole numbers, CLASS UNITS RED BLUE ..., like 0 1 10 3");
+        fault(
+            "invalid class line: expected 4 to 9 integers, CLASS UNITS RED BLUE ..., e.g. '0 1 10"
+                + " 3'");
       } else if (marks) {
         leftOut(
             "class "
                 + fields.getFirst()
-                + ": a node has one red and one blue mark, and an earlier line has set them;"
-                + " mosd.schedule.freeze.least-priority spares what is urgent");
+                + ": a node has only one pair of red and blue marks, which an earlier line set; use"
+                + " mosd.schedule.freeze.least-priority to exempt urgent jobs");
       } else {
         marks = marks(fields);
       }
     }
     if (values.isEmpty() && faults.isEmpty()) {
-      leftOut.add(name + ": no class has marks, so nothing is set");
+      leftOut.add(name + ": no class has red and blue marks, so nothing is set");
     }
     return this;
   }
@@ -163,15 +169,15 @@ final class MosixFile {
     int red = fields.get(2);
     int blue = fields.get(3);
     if (units != 0 && units != 1) {
-      fault("units are 0 (processes) or 1 (load), was " + units);
+      fault("invalid UNITS value " + units + ": expected 0 (processes) or 1 (load)");
       return false;
     }
     if (red < 0) {
-      leftOut("class " + fields.getFirst() + " freezes nothing (red mark " + red + ")");
+      leftOut("class " + fields.getFirst() + " has freezing turned off (red mark " + red + ")");
       return false;
     }
     if (blue < 0 || blue >= red) {
-      fault("the blue mark must be from 0 to below the red one, was " + blue + " with " + red);
+      fault("invalid blue mark " + blue + ": must be at least 0 and below the red mark " + red);
       return false;
     }
     double of = units == 0 ? processors : 1;
@@ -180,36 +186,42 @@ final class MosixFile {
     values.put(FREEZE + "above-load", above);
     values.put(FREEZE + "below-load", below);
     taken.add(
-        at("red " + red + ", blue " + blue + (units == 0 ? " processes" : " load"))
-            + " are "
+        at("imported red mark " + red + " and blue mark " + blue)
+            + " as "
             + FREEZE
             + "above-load = "
             + above
             + ", below-load = "
             + below
             + (units == 0
-                ? " (load is processes for each of the " + processors + " here)"
-                : " (1: every core is busy once)"));
+                ? " (processes divided by this machine's CPU count, " + processors + ")"
+                : " (a load of 1 is one busy process per core)"));
     rest(fields);
     return true;
   }
 
   private void rest(List<Integer> fields) {
     if (fields.size() > 4 && fields.get(4) > 0 || fields.size() > 5 && fields.get(5) > 0) {
-      leftOut("marks for what is evacuated: what leaves a node waits in the queue like all else");
+      leftOut(
+          "marks for evacuated processes: tasks that leave a node wait in the queue like any other"
+              + " task");
     }
     if (fields.size() > 6 && fields.get(6) >= 0) {
       values.put(FREEZE + "keep-running", Integer.toString(fields.get(6)));
-      taken.add(at("minimum " + fields.get(6) + " is " + FREEZE + "keep-running"));
+      taken.add(at("imported minimum " + fields.get(6) + " as " + FREEZE + "keep-running"));
     }
     if (fields.size() > 7 && fields.get(7) >= 0) {
-      leftOut("maximum " + fields.get(7) + ": mosd.slots bounds what runs, frozen before or not");
+      leftOut(
+          "maximum "
+              + fields.get(7)
+              + ": mosd.slots limits all running tasks, including resumed ones");
     }
     if (fields.size() > 8 && fields.get(8) > 0) {
       leftOut(
           "time slice of "
               + fields.get(8)
-              + " min: who is frozen goes on when there is room, and rests longer each time");
+              + " min: a frozen task resumes when a node has capacity, after a delay that grows"
+              + " with each freeze");
     }
   }
 
@@ -260,6 +272,6 @@ final class MosixFile {
   }
 
   private void fault(String what) {
-    faults.add(Failure.refused(at(what), "a # before the line leaves it out"));
+    faults.add(Failure.refused(at(what), "fix the line, or comment it out with #"));
   }
 }

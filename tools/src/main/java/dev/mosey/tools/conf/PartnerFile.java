@@ -17,7 +17,8 @@ final class PartnerFile {
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
   private static final Pattern NUMBER = Pattern.compile("\\d{1,6}");
   private static final Pattern FLAG = Pattern.compile("[01]");
-  private static final String HINT = "setcl NAME --nodes LIST says it without a file";
+  private static final String HINT =
+      "fix the file, or define the cluster with 'setcl NAME --nodes LIST'";
   private static final int RULE_FIELDS_LEAST = 3;
   private static final int RULE_FIELDS_MOST = 4;
   private static final int HOST_FIELDS_MOST = 5;
@@ -74,9 +75,9 @@ final class PartnerFile {
       }
     }
     if (priority == null && faults.isEmpty()) {
-      fault("there is no second line, PRIORITY CANGO CANTAKE CANEXPAND");
+      fault("missing second line: expected PRIORITY CANGO CANTAKE CANEXPAND");
     } else if (nodes.isEmpty() && faults.isEmpty()) {
-      fault("it names no host that participates");
+      fault("the file lists no participating hosts");
     }
     return this;
   }
@@ -91,13 +92,15 @@ final class PartnerFile {
     }
     priority = right ? Integer.valueOf(words[0]) : Integer.valueOf(0);
     if (!right) {
-      fault("this is not PRIORITY CANGO CANTAKE CANEXPAND, like 45 1 1 1");
+      fault("invalid line: expected PRIORITY CANGO CANTAKE CANEXPAND, e.g. '45 1 1 1'");
       return;
     }
     go = words[1].equals("1");
     come = words[2].equals("1");
     if (words.length == RULE_FIELDS_MOST && words[RULE_FIELDS_MOST - 1].equals("1")) {
-      note("canexpand is left out: guests come from one of its homes, wherever they were before");
+      note(
+          "ignoring CANEXPAND: a task belongs to the cluster of its home node, wherever the task"
+              + " ran before");
     }
   }
 
@@ -108,22 +111,22 @@ final class PartnerFile {
       right &= FLAG.matcher(words[i]).matches();
     }
     if (!right || Integer.parseInt(words[1]) < 1) {
-      fault("this is not FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE");
+      fault("invalid line: expected FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE");
       return;
     }
     if (words.length > PARTICIPATE && words[PARTICIPATE].equals("0")) {
-      note(words[0] + " does not participate");
+      note("ignoring " + words[0] + ": PARTICIPATE is 0");
       return;
     }
     if (ADDRESS.matcher(words[0]).matches()) {
-      fault("'" + words[0] + "' is an address, and nodes go by name here");
+      fault("'" + words[0] + "' is an IP address: expected a node name");
       return;
     }
     String first = words[0].toLowerCase(java.util.Locale.ROOT).replaceFirst("\\..*", "");
     int count = Integer.parseInt(words[1]);
     Matcher numbered = NUMBERED.matcher(first);
     if (!NAME.matcher(first).matches()) {
-      fault("'" + first + "' is no name of a node");
+      fault("invalid node name '" + first + "'");
     } else if (count == 1) {
       nodes.add(first);
     } else if (numbered.matches()) {
@@ -131,7 +134,12 @@ final class PartnerFile {
       String zeros = "0".repeat(Math.max(0, numbered.group(2).length() - digits.length()));
       nodes.add(first + ".." + numbered.group(1) + zeros + digits);
     } else {
-      fault(count + " hosts from '" + first + "' on: its name ends in no number");
+      fault(
+          "cannot expand '"
+              + first
+              + "' to "
+              + count
+              + " hosts: the name does not end in a number");
     }
   }
 

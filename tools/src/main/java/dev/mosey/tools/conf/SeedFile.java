@@ -76,13 +76,14 @@ final class SeedFile {
       }
     }
     if (seeds.isEmpty() && faults.isEmpty()) {
-      faults.add(Failure.refused("there is no seed in " + name, "setpe -off empties the list"));
+      faults.add(
+          Failure.refused("no seeds found in " + name, "to clear the list, run 'setpe -off'"));
     }
     if (seeds.size() > SEEDS_MOST) {
       faults.add(
           Failure.refused(
-              name + " names more than " + SEEDS_MOST + " hosts",
-              "some that are steady are enough: the others become known by them"));
+              name + " lists more than " + SEEDS_MOST + " hosts",
+              "list only a few stable nodes; the others are discovered through them"));
     }
   }
 
@@ -91,19 +92,19 @@ final class SeedFile {
     if (words.length == 1) {
       one(words[0]);
     } else if (numbered && words[2].equalsIgnoreCase("ALIAS")) {
-      note(words[1] + " is another address of a node: a seed needs one only");
+      note("ignoring alias " + words[1] + ": a seed needs only one address");
     } else if (numbered && NUMBER.matcher(words[2]).matches()) {
       row(words[1], words[2]);
     } else if (words.length <= 3 && NUMBER.matcher(words[1]).matches()) {
       if (words.length == 3 && !flags(words[2])) {
-        fault("'" + words[2] + "' are not flags of a MOSIX map: they are o and p", null);
+        fault("invalid MOSIX map flags '" + words[2] + "': expected o, p or both", null);
       } else {
         row(words[0], words[1]);
       }
     } else {
       fault(
-          "this is neither a seed nor a line of a MOSIX map",
-          "a seed is HOST:PORT, a map has FIRST-HOST COUNT on each line");
+          "line is neither a seed nor a MOSIX map entry",
+          "write HOST:PORT or FIRST-HOST COUNT on each line");
     }
   }
 
@@ -112,10 +113,12 @@ final class SeedFile {
       return false;
     }
     if (flags.contains("o")) {
-      note("flag o (programs without -G stay away) is left out: partner clusters are to say that");
+      note(
+          "ignoring flag o (only for programs started with -G): define partner clusters with setcl"
+              + " instead");
     }
     if (flags.contains("p")) {
-      note("flag p (near: nothing is compressed) is left out: what moves cost is measured");
+      note("ignoring flag p (nearby host, no compression): Mosey measures the cost of migration");
     }
     return true;
   }
@@ -131,11 +134,11 @@ final class SeedFile {
   private void row(String first, String count) {
     int hosts = Integer.parseInt(count);
     if (!HOST.matcher(first).matches()) {
-      fault("'" + first + "' is no host", null);
+      fault("invalid host name or address '" + first + "'", null);
     } else if (hosts < 1 || hosts > SEEDS_MOST) {
       fault(
-          "a row of " + count + " hosts: it can have 1 to " + SEEDS_MOST,
-          "some that are steady are enough: the others become known by them");
+          "invalid host count " + count + ": expected 1 to " + SEEDS_MOST,
+          "list only a few stable nodes; the others are discovered through them");
     } else if (hosts == 1) {
       seeds.add(address(first));
     } else {
@@ -144,14 +147,16 @@ final class SeedFile {
         for (int i = 0; i < hosts; i++) {
           seeds.add(address(InetAddress.getByAddress(address).getHostAddress()));
           if (!next(address) && i + 1 < hosts) {
-            fault("the addresses from " + first + " on are fewer than " + count, null);
+            fault(
+                "a range of " + count + " hosts from " + first + " runs past the last IP address",
+                null);
             return;
           }
         }
       } catch (UnknownHostException unknown) {
         fault(
-            "'" + first + "' is unknown here, so the " + count + " addresses from it on are too",
-            "write the first address in its place");
+            "cannot resolve '" + first + "', the first of a range of " + count + " hosts",
+            "replace the name with its IP address");
       }
     }
   }

@@ -22,23 +22,33 @@ import java.util.regex.Pattern;
 public final class Setcl {
   private static final Option NODES =
       Option.value(
-          "--nodes", "LIST", "Its nodes: names and ranges, like bio1..bio38,gpu; for all to see.");
+          "--nodes",
+          "LIST",
+          "Set the cluster's nodes, as names and ranges, e.g. bio1..bio38,gpu. This applies to the"
+              + " whole pool.");
   private static final Option PRIORITY =
       Option.value(
           "-p, --priority",
           "N",
-          "Of its jobs on our nodes, 1 to 65534, lower is better; 50. Ours come before all.");
-  private static final Option GO = Option.flag("--go", "Our jobs may go there.");
-  private static final Option NO_GO = Option.flag("--no-go", "Our jobs do not go there.");
-  private static final Option COME = Option.flag("--come", "Its jobs may come here.");
-  private static final Option NO_COME = Option.flag("--no-come", "Its jobs do not come here.");
+          "Set the priority of the partner's jobs on our nodes, from 1 (highest) to 65534 (default:"
+              + " 50). Our own jobs always come first.");
+  private static final Option GO =
+      Option.flag("--go", "Allow our jobs to run on the partner's nodes.");
+  private static final Option NO_GO =
+      Option.flag("--no-go", "Keep our jobs off the partner's nodes.");
+  private static final Option COME =
+      Option.flag("--come", "Allow the partner's jobs to run on our nodes.");
+  private static final Option NO_COME =
+      Option.flag("--no-come", "Keep the partner's jobs off our nodes.");
   private static final Option OFF =
-      Option.flag("--off", "Takes back what was said of it; also -off.");
+      Option.flag(
+          "--off", "Remove the settings for this cluster. MOSIX's spelling -off also works.");
   private static final Option FILE =
       Option.value(
               "-f, --file",
               "FILE",
-              "A file of MOSIX's partners directory; its name is the cluster's, if none is typed.")
+              "Read the settings from a file in MOSIX's partners format. CLUSTER defaults to the"
+                  + " file name.")
           .of(Values.FILE)
           .many();
   private static final String MOSIX_OFF = "-off";
@@ -48,22 +58,29 @@ public final class Setcl {
   private Setcl() {}
 
   public static Command<Run> command() {
-    return Run.command("setcl", "Shows and sets the partner clusters of a pool")
+    return Run.command("setcl", "Show or configure partner clusters")
         .details(
-            "A cluster is a named part of the pool; nodes that none names are the cluster main."
-                + " What is said of a cluster is said for the one of the node that is asked (--node"
-                + " asks another), is known to all nodes within seconds, and survives restarts."
-                + " Clusters that have said nothing of each other are one.",
-            "Jobs run on a partner's nodes when both sides allow it. When all slots of a node are"
-                + " taken and work of its own cluster waits, or of a better partner, guests of"
-                + " worse ones make room at once and lose nothing: they move to another node, or"
-                + " wait frozen at their home until there is room. What can't be packed (--move"
-                + " never or restart) stays to its end.",
-            "Whoever has the cluster's key is trusted; a partner is no barrier against misuse.")
-        .operands(Operand.any("CLUSTER", Values.ANY, "Its name: small letters, digits, - and _."))
+            "A partner cluster is a named subset of the pool's nodes. Nodes that are not assigned"
+                + " to a cluster belong to the cluster 'main'. setcl sets the rules that our"
+                + " cluster applies to a partner, where \"our\" cluster is that of the node it"
+                + " connects to (see --node). Changes reach all nodes within seconds and survive"
+                + " restarts. Clusters with no rules for each other share their nodes freely.",
+            "Jobs run on a partner's nodes only if both clusters allow it. When a node has no free"
+                + " slot and a job from its own cluster or from a higher-priority partner is"
+                + " pending, jobs of lower-priority partners are preempted at once. They lose no"
+                + " work: they migrate to another node, or stay frozen on their home node until a"
+                + " slot is free. Jobs that cannot be checkpointed (--move never or restart) run to"
+                + " completion.",
+            "Partner rules are not a security boundary: anyone with the cluster key can change"
+                + " them.")
+        .operands(
+            Operand.any(
+                "CLUSTER",
+                Values.ANY,
+                "The partner cluster's name: lower-case letters, digits, - and _."))
         .options(NODES, PRIORITY, GO, NO_GO, COME, NO_COME, OFF, FILE)
         .takesWithDash(MOSIX_OFF::equals)
-        .exits("0:done", "1:refused: nothing has changed", "2:wrong usage")
+        .exits("0:success", "1:request refused; nothing was changed", "2:usage error")
         .examples(
             "setcl",
             "setcl bio --nodes bio1..bio38 --priority 45",
@@ -80,14 +97,15 @@ public final class Setcl {
     List<String> files = run.in().all(FILE);
     JsonValue.Members typed = typed(run);
     if (names.size() > 1) {
-      throw Failure.usage("one cluster at a time: '" + names.get(1) + "' is too much", null);
+      throw Failure.usage(
+          "unexpected argument '" + names.get(1) + "'", "configure one cluster at a time");
     }
     names.forEach(Setcl::name);
     if (names.isEmpty() && (off || !typed.all().isEmpty() && files.isEmpty())) {
-      throw Failure.usage("no cluster was named", "setcl lists them");
+      throw Failure.usage("no cluster name given", "run 'setcl' to list the clusters");
     }
     if (off && !(typed.all().isEmpty() && files.isEmpty())) {
-      throw Failure.usage("-off takes nothing beside it", null);
+      throw Failure.usage("cannot combine -off with other settings or with -f", null);
     }
     if (off) {
       print(run, answer(run, Request.send("DELETE", "/partners/" + names.getFirst(), null)));
@@ -102,8 +120,9 @@ public final class Setcl {
     }
     if (typed.all().isEmpty()) {
       throw Failure.usage(
-          "nothing is said of " + names.getFirst(),
-          "setcl " + names.getFirst() + " --nodes LIST --priority N; setcl alone lists them");
+          "no settings given for cluster " + names.getFirst(),
+          "add settings such as --nodes LIST or --priority N, or run 'setcl' alone to list the"
+              + " clusters");
     }
     print(run, put(run, names.getFirst(), typed));
     return 0;
@@ -117,14 +136,15 @@ public final class Setcl {
   public static String name(String typed) {
     if (!NAME.matcher(typed).matches()) {
       throw Failure.usage(
-          "'" + typed + "' is no name of a cluster", "small letters, digits, - and _");
+          "invalid cluster name '" + typed + "'",
+          "use up to 63 lower-case letters, digits, - and _, starting with a letter or digit");
     }
     return typed;
   }
 
   private static JsonValue.Members typed(Run run) {
     if (run.in().has(GO) && run.in().has(NO_GO) || run.in().has(COME) && run.in().has(NO_COME)) {
-      throw Failure.usage("both a thing and its contrary were asked for", null);
+      throw Failure.usage("cannot combine --go with --no-go, or --come with --no-come", null);
     }
     Long priority = run.in().number(PRIORITY, 1, PRIORITY_MOST);
     return new JsonValue.Members()
@@ -142,10 +162,14 @@ public final class Setcl {
   private static int read(
       Run run, List<String> names, List<String> files, JsonValue.Members typed) {
     if (!typed.all().isEmpty()) {
-      throw Failure.usage("a file says it all: -f takes no other option", null);
+      throw Failure.usage(
+          "cannot combine -f with other settings",
+          "load the file first, then run setcl again with the other settings");
     }
     if (!names.isEmpty() && files.size() > 1) {
-      throw Failure.usage("several files are several clusters", "their names are the clusters'");
+      throw Failure.usage(
+          "cannot combine a cluster name with several files",
+          "omit the name: each cluster is named after its file");
     }
     Map<String, PartnerFile> wishes = new LinkedHashMap<>();
     List<Failure> faults = new ArrayList<>();
@@ -154,7 +178,8 @@ public final class Setcl {
       String name = names.isEmpty() ? last.toLowerCase(Locale.ROOT) : names.getFirst();
       if (!NAME.matcher(name).matches()) {
         throw Failure.usage(
-            "'" + name + "' is no name of a cluster", "setcl NAME -f FILE names it otherwise");
+            "file name '" + name + "' is not a valid cluster name",
+            "run 'setcl NAME -f FILE' to choose a name");
       }
       PartnerFile read = new PartnerFile(last).read(new GivenFile(run.caller(), file).lines());
       faults.addAll(read.faults());
@@ -214,7 +239,7 @@ public final class Setcl {
     }
     run.table(table);
     if (all.size() == 1) {
-      run.note("the pool is one: setcl NAME --nodes LIST names a part of it");
+      run.note("no partner clusters are defined; run 'setcl NAME --nodes LIST' to define one");
     }
   }
 }

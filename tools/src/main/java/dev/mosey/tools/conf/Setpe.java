@@ -20,19 +20,22 @@ import java.util.Set;
 
 /** {@code setpe}: whom this user's nodes ask for a cluster. */
 public final class Setpe {
-  private static final Option READ = Option.flag("-r, --read", "Shows the list, as without it.");
+  private static final Option READ =
+      Option.flag("-r, --read", "Print the seed list (the default action).");
   private static final Option WRITE =
-      Option.flag("-w, -W, --write", "Puts these seeds in the place of those before.");
+      Option.flag("-w, -W, --write", "Replace the seed list with the given seeds.");
   private static final Option FILE =
       Option.value(
               "-f, --file",
               "FILE",
-              "Takes them from a file (- is standard input): a seed on each line, or a mosix.map.")
+              "Read the seeds from FILE (- for stdin), which has one seed per line or is a"
+                  + " mosix.map.")
           .of(Values.FILE);
   private static final Option PORT =
-      Option.value("--port", "PORT", "Of the nodes in a file that names none; 17355.");
+      Option.value(
+          "--port", "PORT", "Use this port for hosts in FILE that have no port (default: 17355).");
   private static final Option OFF =
-      Option.flag("--off", "Empties the list; also -off, as MOSIX has it.");
+      Option.flag("--off", "Clear the seed list. MOSIX's spelling -off also works.");
   private static final String MOSIX_OFF = "-off";
   private static final String KEY = "mosd.seed";
   private static final long PORT_USUAL = NodeAddress.PORT_USUAL;
@@ -41,22 +44,23 @@ public final class Setpe {
   private Setpe() {}
 
   public static Command<Run> command() {
-    return Run.command("setpe", "Shows and sets whom your nodes ask for a cluster")
+    return Run.command("setpe", "Show or set the seeds used to join a cluster")
         .details(
-            "The seeds are mosd.seed in mosd.conf beside the cluster's key (in the file of"
-                + " MOSD_CONFIG, if that is set), which every node reads that you start afterwards."
-                + " What else is in that file stays; it is checked as by mos_checkconf and replaced"
-                + " as a whole, or not at all. A node that runs reads it at its next start.",
-            "Members met before are remembered, so seeds matter at a node's first start, and when"
-                + " all that it remembers have gone. Those given to mosixd start --seed, or by"
-                + " MOSD_SEED, win over the list.",
-            "A mosix.map has FIRST-HOST COUNT [FLAGS] on each line: COUNT hosts with consecutive"
-                + " addresses; the older form is NUMBER IP COUNT. Node numbers have no meaning"
-                + " here, and -W is -w.")
+            "A seed is the address of a node that your nodes contact to join its cluster. setpe"
+                + " stores the list as mosd.seed in mosd.conf in the key directory, or in the file"
+                + " named by MOSD_CONFIG. Nodes read the file at startup, so a running node uses"
+                + " the new list after its next restart. Other settings in the file are kept. The"
+                + " file is validated as by mos_checkconf and replaced atomically.",
+            "A node remembers the cluster members it has seen, so it needs seeds only at its first"
+                + " start or when all those members are gone. 'mosixd start --seed' and MOSD_SEED"
+                + " override the list.",
+            "Each line of a mosix.map has the form FIRST-HOST COUNT [FLAGS] and stands for COUNT"
+                + " hosts with consecutive addresses. The older form NUMBER IP COUNT is also"
+                + " accepted, but node numbers are ignored. -W is the same as -w.")
         .options(READ, WRITE, FILE, PORT, OFF)
-        .operands(Operand.any("HOST:PORT", Values.ANY, "A seed, with -w."))
+        .operands(Operand.any("HOST:PORT", Values.ANY, "A seed address; requires -w."))
         .takesWithDash(MOSIX_OFF::equals)
-        .exits("0:done", "1:refused: nothing has changed", "2:wrong usage")
+        .exits("0:success", "1:request refused; nothing was changed", "2:usage error")
         .examples(
             "setpe",
             "setpe -w 10.0.0.5:17355 10.0.0.6:17355",
@@ -72,17 +76,23 @@ public final class Setpe {
     Long port = run.in().number(PORT, 1, PORT_MOST);
     if (off
         && (writes || run.in().has(READ) || typed.stream().anyMatch(w -> !w.equals(MOSIX_OFF)))) {
-      throw Failure.usage("-off takes nothing beside it", "setpe -w sets, setpe shows the list");
+      throw Failure.usage(
+          "cannot combine -off with -r, -w, -f or seeds",
+          "run 'setpe -off' alone to clear the list, or 'setpe -w HOST:PORT' to replace the list");
     }
     if (writes && run.in().has(READ)) {
-      throw Failure.usage("-r shows the list and -w sets it: one of them", null);
+      throw Failure.usage(
+          "cannot combine -r with -w or -f",
+          "use -r to print the seed list, or -w to replace the list");
     }
     if (!writes && !off && !typed.isEmpty()) {
       throw Failure.usage(
-          "'" + typed.getFirst() + "' is too much", "setpe -w " + typed.getFirst() + " sets it");
+          "unexpected argument '" + typed.getFirst() + "'",
+          "run 'setpe -w " + typed.getFirst() + "' to set the seed");
     }
     if (port != null && !run.in().has(FILE)) {
-      throw Failure.usage("--port is for the seeds of a file", "write HOST:PORT");
+      throw Failure.usage(
+          "--port requires --file", "on the command line, write each seed as HOST:PORT");
     }
     if (off) {
       return set(run, List.of());
@@ -97,7 +107,7 @@ public final class Setpe {
     if (file != null) {
       SeedFile read =
           new SeedFile(
-              file.equals("-") ? "standard input" : file,
+              file.equals("-") ? "stdin" : file,
               (int) (port == null ? PORT_USUAL : port),
               InetAddress::getByName);
       read.read(new GivenFile(run.caller(), file).lines());
@@ -107,8 +117,8 @@ public final class Setpe {
     }
     if (seeds.isEmpty()) {
       throw Failure.usage(
-          "no seed was given",
-          "setpe -w HOST:PORT..., setpe -w -f FILE, or setpe -off to empty the list");
+          "no seeds given",
+          "run 'setpe -w HOST:PORT...' or 'setpe -w -f FILE'; to clear the list, run 'setpe -off'");
     }
     return new ArrayList<>(seeds);
   }
@@ -128,18 +138,14 @@ public final class Setpe {
         written,
         new JsonValue.Members().put("changed", written.changed()).put("running", running));
     if (!running.isEmpty() && run.mode().forPeople()) {
-      run.note(
-          String.join(", ", running)
-              + " will read it at the next start (mosixd restart), as it runs now");
+      run.note("run 'mosixd restart' to apply the new list to " + String.join(", ", running));
     }
     List<String> own = new ArrayList<>();
     Nodes.of(run.caller()).all().stream()
         .filter(node -> !node.seeds().isEmpty())
         .forEach(node -> own.add(node.name()));
     if (!own.isEmpty() && run.mode().forPeople()) {
-      run.note(
-          String.join(", ", own)
-              + " got seeds of its own from mosixd start, and they win over this list");
+      run.note("seeds recorded by 'mosixd start' override this list for " + String.join(", ", own));
     }
     return 0;
   }
@@ -158,10 +164,11 @@ public final class Setpe {
         seeds.forEach(run.out()::println);
         run.note(
             seeds.isEmpty()
-                ? "no seed: the first node founds a cluster, others join whom they know"
+                ? "no seeds are set: the first node creates a cluster, and the others join through"
+                      + " members they already know"
                 : seeds.size() + (seeds.size() == 1 ? " seed" : " seeds") + " in " + read.file());
         if (read.variable(KEY) != null) {
-          run.note(read.variable(KEY) + " is set, and wins over the list");
+          run.note(read.variable(KEY) + " is set and overrides this list");
         }
       }
     }

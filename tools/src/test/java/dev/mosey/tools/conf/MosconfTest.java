@@ -73,7 +73,7 @@ class MosconfTest {
                 + "\"mosd.label\":[\"fast\",\"ssd\"],\"mosd.data\":\""
                 + directory.resolve("d")
                 + "\",\"mosd.shutdown.drain\":\"90s\"}");
-    assertThat(seen.err()).doesNotContain("[").contains("mosconf: /c/mosd.conf is written\n");
+    assertThat(seen.err()).doesNotContain("[").contains("mosconf: wrote /c/mosd.conf\n");
   }
 
   @Test
@@ -105,7 +105,7 @@ class MosconfTest {
     assertThat(seen.err())
         .contains("name [auto] ")
         .contains("seed [x] ")
-        .endsWith("mosconf: nothing to set: /c/mosd.conf is as it was\n");
+        .endsWith("mosconf: nothing to set: /c/mosd.conf is unchanged\n");
     assertThat(lastSet().isNull()).isTrue();
   }
 
@@ -117,14 +117,14 @@ class MosconfTest {
     assertThat(seen.err())
         .contains("mosd.name: auto -> beta\n")
         .contains("mosd.seed: x -> none\n")
-        .contains("Write this? [Y/n] ");
+        .contains("Save these changes? [Y/n] ");
     assertThat(lastSet().toString())
         .isEqualTo(
             "{\"mosd.name\":\"beta\",\"mosd.seed\":[],\"mosd.slots\":\"4\","
                 + "\"mosd.label\":[\"fast\",\"ssd\"]}");
     Seen no = typist.onTerminal().input(answers + "n\n").types("mosconf");
     assertThat(no.status()).isEqualTo(1);
-    assertThat(no.err()).endsWith("mosconf: nothing has changed\n");
+    assertThat(no.err()).endsWith("mosconf: cancelled: nothing was saved\n");
     assertThat(lastSet().isNull()).isTrue();
   }
 
@@ -135,7 +135,7 @@ class MosconfTest {
     Seen seen = typist.onTerminal().input(wrong + mended).types("mosconf");
     assertThat(seen.status()).as(seen.err()).isZero();
     assertThat(seen.err())
-        .contains("mosconf: no slots\nhint: mend\nmosconf: no name\n\nOnce more")
+        .contains("mosconf: no slots\nhint: mend\nmosconf: no name\n\nNothing was saved")
         .contains("slots [many] ");
     assertThat(lastSet().toString()).isEqualTo("{\"mosd.name\":\"beta\",\"mosd.slots\":\"4\"}");
   }
@@ -145,7 +145,7 @@ class MosconfTest {
     Seen seen = typist.onTerminal().input("beta\n").types("mosconf");
     assertThat(seen.status()).isEqualTo(1);
     assertThat(seen.err())
-        .endsWith("mosconf: it ended before the last answer: nothing has changed\n");
+        .endsWith("mosconf: input ended before the last answer: nothing was saved\n");
     assertThat(lastSet().isNull()).isTrue();
   }
 
@@ -161,12 +161,12 @@ class MosconfTest {
             "{\"mosd.slots\":\"3\",\"mosd.schedule.freeze.above-load\":\"6\","
                 + "\"mosd.schedule.freeze.below-load\":\"4\"}");
     assertThat(seen.err())
-        .contains("mosconf: queue.conf:1: X 1 is mosd.slots")
-        .contains("mosconf: left out: queue.conf:2: C ");
+        .contains("mosconf: queue.conf:1: imported X 1 as mosd.slots")
+        .contains("mosconf: ignored: queue.conf:2: C ");
     Files.writeString(directory.resolve("queue.conf"), "C mos1\n");
     Seen none = typist.types("mosconf --import-queue queue.conf");
     assertThat(none.status()).isZero();
-    assertThat(none.err()).endsWith("mosconf: nothing to set: /c/mosd.conf is as it was\n");
+    assertThat(none.err()).endsWith("mosconf: nothing to set: /c/mosd.conf is unchanged\n");
     assertThat(lastSet().isNull()).isTrue();
   }
 }

@@ -19,7 +19,8 @@ class MosixFileTest {
   void theQueuesJobsForEachProcessorBecomeSlots() {
     MosixFile read = queue("# ours\nX 2\n");
     assertThat(read.values()).isEqualTo(Map.of("mosd.slots", "8"));
-    assertThat(read.taken()).containsExactly("q:2: X 2 is mosd.slots = 8 here, with 4 processors");
+    assertThat(read.taken())
+        .containsExactly("q:2: imported X 2 as mosd.slots = 8 (this machine has 4 CPUs)");
     assertThat(read.leftOut()).isEmpty();
   }
 
@@ -29,9 +30,9 @@ class MosixFileTest {
     assertThat(read.values()).isEmpty();
     assertThat(read.faults()).isEmpty();
     assertThat(read.leftOut()).hasSize(5);
-    assertThat(read.leftOut().get(0)).startsWith("q:1: C ").contains("role home");
+    assertThat(read.leftOut().get(0)).startsWith("q:1: C ").contains("every home node");
     assertThat(read.leftOut().get(1)).startsWith("q:3: P ");
-    assertThat(read.leftOut().get(4)).isEqualTo("q:6: 'Q' is no line of queue.conf that is known");
+    assertThat(read.leftOut().get(4)).isEqualTo("q:6: unknown queue.conf keyword 'Q'");
   }
 
   @Test
@@ -45,41 +46,49 @@ class MosixFileTest {
                 "mosd.books.start-now.each-user", "3"));
     assertThat(read.taken())
         .containsExactly(
-            "q:1: Z 10 is mosd.books.start-now.urgent = 10, for each home",
-            "q:2: N 3 is mosd.books.start-now.each-user = 3, for each home");
+            "q:1: imported Z 10 as mosd.books.start-now.urgent = 10 (per home node)",
+            "q:2: imported N 3 as mosd.books.start-now.each-user = 3 (per home node)");
     assertThat(read.leftOut())
         .containsExactly(
-            "q:2: N's limit of 200 MB: the first jobs start whatever memory they want");
+            "q:2: N's memory limit of 200 MB: a user's first jobs start regardless of their memory"
+                + " use");
     assertThat(queue("N 3\n").leftOut()).isEmpty();
     assertThat(queue("Z\nZ 1 2\nN -1\n").faults())
         .extracting(Failure::getMessage)
         .containsExactly(
-            "q:1: Z has a number from 0 to 10000",
-            "q:2: Z has a number from 0 to 10000",
-            "q:3: N has a number from 0 to 10000");
+            "q:1: invalid Z line: expected a number from 0 to 10000",
+            "q:2: invalid Z line: expected a number from 0 to 10000",
+            "q:3: invalid N line: expected a number from 0 to 10000");
   }
 
   @Test
   void anEmptyFileIsToldOf() {
-    assertThat(queue("# nothing\n").leftOut()).singleElement().asString().startsWith("q: there is");
-    assertThat(freeze("").leftOut()).containsExactly("f: no class has marks, so nothing is set");
+    assertThat(queue("# nothing\n").leftOut())
+        .singleElement()
+        .asString()
+        .startsWith("q: the file has no entries");
+    assertThat(freeze("").leftOut())
+        .containsExactly("f: no class has red and blue marks, so nothing is set");
   }
 
   @Test
   void whoseLineIsWrongIsToldHowToGoOn() {
     assertThat(queue("X 9\n").faults().getFirst().hint())
-        .isEqualTo("a # before the line leaves it out");
+        .isEqualTo("fix the line, or comment it out with #");
     assertThat(freeze("0 1 10\n").faults())
         .extracting(Failure::getMessage)
         .containsExactly(
-            "f:1: a class has 4 to 9 whole numbers, CLASS UNITS RED BLUE ..., like 0 1 10 3");
+            "f:1: invalid class line: expected 4 to 9 integers, CLASS UNITS RED BLUE ..., e.g. '0 1"
+                + " 10 3'");
   }
 
   @Test
   void aNumberOutOfItsRangeIsAFault() {
     assertThat(queue("X 9\nX\n").faults())
         .extracting(Failure::getMessage)
-        .containsExactly("q:1: X has one number from 1 to 8", "q:2: X has one number from 1 to 8");
+        .containsExactly(
+            "q:1: invalid X line: expected one number from 1 to 8",
+            "q:2: invalid X line: expected one number from 1 to 8");
   }
 
   @Test
@@ -94,7 +103,7 @@ class MosixFileTest {
                 "mosd.schedule.freeze.keep-running", "0"));
     assertThat(read.leftOut()).hasSize(3);
     assertThat(read.leftOut().get(0)).startsWith("f:1: /frozen: ");
-    assertThat(read.leftOut().get(1)).startsWith("f:2: marks for what is evacuated");
+    assertThat(read.leftOut().get(1)).startsWith("f:2: marks for evacuated processes");
     assertThat(read.leftOut().get(2)).startsWith("f:2: time slice of 10 min");
   }
 
@@ -112,7 +121,7 @@ class MosixFileTest {
     MosixFile read = freeze("0 1 -1 0\n1 1 8 5\n2 1 4 2 0 0 0 6\n");
     assertThat(read.values()).containsEntry("mosd.schedule.freeze.above-load", "8");
     assertThat(read.leftOut()).hasSize(2);
-    assertThat(read.leftOut().getFirst()).startsWith("f:1: class 0 freezes nothing");
+    assertThat(read.leftOut().getFirst()).startsWith("f:1: class 0 has freezing turned off");
     assertThat(read.leftOut().getLast()).startsWith("f:3: class 2: ");
   }
 
@@ -121,8 +130,8 @@ class MosixFileTest {
     MosixFile read = freeze("0 2 6 4\n0 1 4 4\n0 1 4\n0 1 a b\n");
     assertThat(read.values()).isEmpty();
     assertThat(read.faults()).hasSize(4);
-    assertThat(read.faults().get(1)).hasMessageStartingWith("f:2: the blue mark must be");
+    assertThat(read.faults().get(1)).hasMessageStartingWith("f:2: invalid blue mark 4: must be");
     assertThat(freeze("# none\n").leftOut())
-        .containsExactly("f: no class has marks, so nothing is set");
+        .containsExactly("f: no class has red and blue marks, so nothing is set");
   }
 }

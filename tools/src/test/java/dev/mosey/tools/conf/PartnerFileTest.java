@@ -31,9 +31,9 @@ class PartnerFileTest {
         .hasSize(2)
         .first()
         .asString()
-        .startsWith("p:2: canexpand is left out");
+        .startsWith("p:2: ignoring CANEXPAND");
     assertThat(read("text\n45 1 1 1\nb1 3 1 0 1\nb4 3\n").notes().getLast())
-        .isEqualTo("p:3: b1 does not participate");
+        .isEqualTo("p:3: ignoring b1: PARTICIPATE is 0");
   }
 
   @Test
@@ -41,18 +41,20 @@ class PartnerFileTest {
     assertThat(read("text\n45 1 2\n10.0.0.5 3\ngpu 3\nb1\nb1 0\nb_é 1\n").faults())
         .extracting(Failure::getMessage)
         .containsExactly(
-            "p:2: this is not PRIORITY CANGO CANTAKE CANEXPAND, like 45 1 1 1",
-            "p:3: '10.0.0.5' is an address, and nodes go by name here",
-            "p:4: 3 hosts from 'gpu' on: its name ends in no number",
-            "p:5: this is not FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE",
-            "p:6: this is not FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE",
-            "p:7: 'b_é' is no name of a node");
+            "p:2: invalid line: expected PRIORITY CANGO CANTAKE CANEXPAND, e.g. '45 1 1 1'",
+            "p:3: '10.0.0.5' is an IP address: expected a node name",
+            "p:4: cannot expand 'gpu' to 3 hosts: the name does not end in a number",
+            "p:5: invalid line: expected FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE",
+            "p:6: invalid line: expected FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE",
+            "p:7: invalid node name 'b_é'");
   }
 
   @Test
   void aFileWithoutARuleOrWithoutHostsIsAFault() {
     assertThat(read("").faults()).extracting(Failure::getMessage).containsExactly("p is empty");
-    assertThat(read("only a text\n").faults().getFirst().getMessage()).contains("no second line");
-    assertThat(read("text\n45 1 1\n").faults().getFirst().getMessage()).contains("names no host");
+    assertThat(read("only a text\n").faults().getFirst().getMessage())
+        .contains("missing second line");
+    assertThat(read("text\n45 1 1\n").faults().getFirst().getMessage())
+        .contains("lists no participating hosts");
   }
 }

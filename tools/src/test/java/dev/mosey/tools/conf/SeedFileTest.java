@@ -52,8 +52,8 @@ class SeedFileTest {
             "10.1.3.0:17355",
             "other.site.org:17355");
     assertThat(map.notes()).hasSize(2);
-    assertThat(map.notes().getFirst()).startsWith("map:3: flag p ");
-    assertThat(map.notes().getLast()).startsWith("map:4: flag o ");
+    assertThat(map.notes().getFirst()).startsWith("map:3: ignoring flag p ");
+    assertThat(map.notes().getLast()).startsWith("map:4: ignoring flag o ");
   }
 
   @Test
@@ -61,7 +61,10 @@ class SeedFileTest {
     SeedFile map = read("1 10.0.0.1 2\n3 10.0.0.9 ALIAS\n4 10.0.0.4 1\n");
     assertThat(map.faults()).isEmpty();
     assertThat(map.seeds()).containsExactly("10.0.0.1:17355", "10.0.0.2:17355", "10.0.0.4:17355");
-    assertThat(map.notes()).singleElement().asString().startsWith("map:2: 10.0.0.9 is another");
+    assertThat(map.notes())
+        .singleElement()
+        .asString()
+        .startsWith("map:2: ignoring alias 10.0.0.9:");
   }
 
   @Test
@@ -86,15 +89,16 @@ class SeedFileTest {
                 """))
         .hasSize(8)
         .element(0)
-        .isEqualTo("map:1: a row of 0 hosts: it can have 1 to 1000");
+        .isEqualTo("map:1: invalid host count 0: expected 1 to 1000");
     assertThat(faults("mos7 4"))
-        .containsExactly("map:1: 'mos7' is unknown here, so the 4 addresses from it on are too");
+        .containsExactly("map:1: cannot resolve 'mos7', the first of a range of 4 hosts");
     assertThat(faults("10.0.0.5 2 x"))
-        .containsExactly("map:1: 'x' are not flags of a MOSIX map: they are o and p");
+        .containsExactly("map:1: invalid MOSIX map flags 'x': expected o, p or both");
     assertThat(faults("255.255.255.254 3"))
-        .containsExactly("map:1: the addresses from 255.255.255.254 on are fewer than 3");
-    assertThat(faults("# nothing\n")).containsExactly("there is no seed in map");
+        .containsExactly(
+            "map:1: a range of 3 hosts from 255.255.255.254 runs past the last IP address");
+    assertThat(faults("# nothing\n")).containsExactly("no seeds found in map");
     assertThat(faults("10.0.0.1 1000\n10.1.0.1 1"))
-        .containsExactly("map names more than 1000 hosts");
+        .containsExactly("map lists more than 1000 hosts");
   }
 }

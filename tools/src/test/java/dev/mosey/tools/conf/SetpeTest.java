@@ -77,7 +77,8 @@ class SetpeTest {
               new Seen(
                   0,
                   "",
-                  "setpe: no seed: the first node founds a cluster, others join whom they know\n"));
+                  "setpe: no seeds are set: the first node creates a cluster, and the others join"
+                      + " through members they already know\n"));
       assertThat(asked()).startsWith("{\"set\":{\"mosd.seed\":[]}");
     }
   }
@@ -122,8 +123,8 @@ class SetpeTest {
         "{\"nodes\":[{\"name\":\"alpha\",\"port\":1,\"http_port\":2,\"seeds\":[],\"more\":[]},"
             + "{\"name\":\"beta\",\"port\":3,\"http_port\":4,\"seeds\":[\"x:1\"],\"more\":[]}]}");
     assertThat(typist.types("setpe -w a:1 b:2").err())
-        .contains("setpe: MOSD_SEED is set, and wins over the list\n")
-        .contains("setpe: beta got seeds of its own from mosixd start, and they win");
+        .contains("setpe: MOSD_SEED is set and overrides this list\n")
+        .contains("setpe: seeds recorded by 'mosixd start' override this list for beta\n");
   }
 
   @Test
@@ -131,12 +132,12 @@ class SetpeTest {
     Files.writeString(
         directory.resolve("configure"), "#!/bin/sh\ncat >/dev/null\necho 'no JDK' >&2\nexit 1\n");
     assertThat(typist.types("setpe"))
-        .isEqualTo(new Seen(1, "", "setpe: the configuration can't be read: no JDK\n"));
+        .isEqualTo(new Seen(1, "", "setpe: cannot read the configuration: no JDK\n"));
     assertThat(typist.with("MOSEY_CONFIGURE", "/nonexistent").types("setpe").err())
         .isEqualTo(
             """
-            setpe: the program that reads configurations is not found: /nonexistent
-            hint: MOSEY_CONFIGURE names it
+            setpe: cannot find the configuration helper at /nonexistent
+            hint: set MOSEY_CONFIGURE to the path of libexec/configure
             """);
   }
 }

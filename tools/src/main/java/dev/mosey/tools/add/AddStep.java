@@ -49,8 +49,8 @@ record AddStep(Action action, boolean copies, String node) {
     }
     if (up.isPresent() && !here.shared()) {
       throw Failure.refused(
-          "a node of yours runs there in another cluster: " + name,
-          "end it, " + to.command() + " mosixd stop, and add the machine again");
+          "your node " + name + " on that machine belongs to another cluster",
+          "stop the node with '" + to.command() + " mosixd stop', then add the machine again");
     }
     boolean copies = lacks(there, here.installation());
     if (copies) {
@@ -58,7 +58,7 @@ record AddStep(Action action, boolean copies, String node) {
     }
     if (!ours && !there.text("key").isEmpty() && !here.replaces()) {
       throw Failure.refused(
-          "it has the key of another cluster", "--replace puts yours in its place");
+          "the machine has the key of another cluster", "use --replace to overwrite that key");
     }
     if (here.shared()) {
       return new AddStep(Action.SERVE, copies, null);
@@ -74,13 +74,13 @@ record AddStep(Action action, boolean copies, String node) {
   private static void refuseWhatCantServe(There there, Destination to) {
     if (!there.text("user").equals("0")) {
       throw Failure.refused(
-          "a node of a shared cluster runs as root",
-          "add root@" + to.host() + ", or an account whose sudo asks for no password");
+          "a node of a shared cluster runs as root, but this account has no passwordless sudo",
+          "add root@" + to.host() + " instead, or use an account that has passwordless sudo");
     }
     if (there.text("systemd").isEmpty()) {
       throw Failure.refused(
-          "it has no systemd to run the node",
-          "start mosd there as root with MOSD_USERS_SHARED=on, and the key of moskey invite");
+          "cannot install the mosd service: the machine does not run systemd",
+          "start mosd there as root, with MOSD_USERS_SHARED=on and the key from 'moskey invite'");
     }
   }
 
@@ -112,34 +112,38 @@ record AddStep(Action action, boolean copies, String node) {
 
   private static void refuseWhatCantBeCopied(There there, Installation here) {
     if (!there.text("package").isEmpty()) {
-      throw Failure.refused("its package of Mosey is older than yours", "upgrade it there");
+      throw Failure.refused(
+          "the machine's Mosey package is older than the local version",
+          "upgrade the package on that machine");
     }
     if (here == null) {
       throw Failure.refused(
-          "it has no Mosey, and this one is no installation that could be copied",
-          "install Mosey there");
+          "cannot copy Mosey: this command is not running from an installation directory",
+          "install Mosey on that machine");
     }
     if (!there.text("system").equals(here.system())) {
       throw Failure.refused(
-          "it has no Mosey, and the one here is for "
+          "cannot copy Mosey: the local build is for "
               + here.system()
               + ", not "
               + there.text("system"),
-          "install Mosey there from a package for it");
+          "install a Mosey package for that platform on the machine");
     }
     if (there.text("libc").isEmpty()) {
-      throw Failure.refused("Mosey needs glibc, and it has another C library", null);
+      throw Failure.refused(
+          "Mosey requires glibc, but the machine has a different C library", null);
     }
     if (!here.hasJava() && !there.text("java").isEmpty()) {
       throw Failure.refused(
-          "Mosey " + There.firstLine(there.text("java")), There.hint(there.text("java")));
+          "cannot run Mosey on that machine: " + There.firstLine(there.text("java")),
+          There.hint(there.text("java")));
     }
     long needed = here.megabytes() + SPARE_MB;
     if (there.megabytes("free_kb") < needed) {
       throw Failure.refused(
-          "%s has room for %d MB, and Mosey needs %d"
+          "not enough disk space: %s has %d MB free, but Mosey needs %d MB"
               .formatted(there.text("disk"), there.megabytes("free_kb"), needed),
-          "make room there");
+          "free up space on that machine");
     }
   }
 }

@@ -48,8 +48,8 @@ record Added(
     return switch (state()) {
       case "failed" ->
           "failed: " + failure.getMessage() + (failure.hint() == null ? "" : "; " + failure.hint());
-      case "member" -> "is a node already: " + size();
-      case "found" -> "can join" + (step.copies() ? ", and gets Mosey: " : ": ") + size();
+      case "member" -> "already a node: " + size();
+      case "found" -> "can join" + (step.copies() ? " (Mosey will be installed): " : ": ") + size();
       default -> "joined: " + size();
     };
   }

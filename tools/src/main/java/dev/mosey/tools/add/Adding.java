@@ -42,16 +42,19 @@ import java.util.stream.Collectors;
 /** {@code moskey add}: other machines become nodes of the cluster, side by side. */
 public final class Adding {
   private static final Option FILE =
-      Option.value("-f, --file", "FILE", "Takes machines from a file too; - is standard input.")
+      Option.value("-f, --file", "FILE", "Read more machines from FILE (- for stdin).")
           .of(Values.FILE);
   private static final Option HOST =
-      Option.value("--host", "ADDR", "This machine's address for the others; found by itself.");
+      Option.value(
+          "--host",
+          "ADDR",
+          "Set the address at which the other machines reach this one (default: detected).");
   private static final Option REPLACE =
-      Option.flag("--replace", "Puts the key in the place of another cluster's there.");
+      Option.flag("--replace", "Overwrite another cluster's key on the remote machine.");
   private static final Option DRY_RUN =
-      Option.flag("-n, --dry-run", "Logs in and looks, and changes nothing.");
+      Option.flag("-n, --dry-run", "Log in and check each machine, but change nothing.");
   private static final Option PATIENCE =
-      Option.value("--patience", "D", "How long each may take to be let in; 60s.");
+      Option.value("--patience", "D", "Wait up to D for each machine to join (default: 60s).");
 
   private static final int AT_ONCE = 8;
   private static final int MACHINES_MOST = 1000;
@@ -77,7 +80,7 @@ public final class Adding {
     this.patience = patience;
     this.ssh = Machines.program(run, "ssh");
     if (ssh == null) {
-      throw Failure.refused("there is no ssh here", "install openssh-client");
+      throw Failure.refused("cannot find ssh on the PATH", "install openssh-client");
     }
     List<JsonValue> nodes = Pages.all(run.client(), "/nodes", Long.MAX_VALUE).get("items").items();
     Set<String> up =
@@ -97,21 +100,29 @@ public final class Adding {
   }
 
   public static Command<Run> command() {
-    return Run.command("add", "Makes other machines nodes of the cluster, over ssh")
-        .operands(Operand.any("HOST", Values.ANY, "As you would name it for ssh: ann@pc1."))
+    return Run.command("add", "Add other machines to the cluster over ssh")
+        .operands(
+            Operand.any(
+                "HOST", Values.ANY, "An ssh destination, [USER@]HOST[:PORT], e.g. ann@pc1."))
         .details(
-            "Logs in by your own ssh, with its settings, keys and known hosts. Where there is no"
-                + " Mosey, or an older one, it copies this one into ~/.local/share/mosey. Then the"
-                + " machine joins and takes work. Nothing there needs root.",
-            "Where several people share the cluster, type it with sudo on one of its machines, and"
-                + " name accounts that are root or may use sudo without a password. Mosey is then"
-                + " copied into /opt, and runs as the service mosd, after a reboot too.",
-            "Each machine has a line that says what became of it; one that fails stops no other."
-                + " Type the same again when you have seen to it: what is well stays as it is.",
-            "Several are added at once. At a terminal ssh may ask for passwords, one after the"
-                + " other. Port 17355 must be open between the machines.")
+            "This command logs in with your own ssh settings, keys and known hosts. If Mosey is"
+                + " missing or older on a machine, this installation is copied to"
+                + " ~/.local/share/mosey there. The machine then joins the cluster and starts"
+                + " running tasks. Root access is not needed.",
+            "For a cluster shared by several users, run the command with sudo on one of its nodes,"
+                + " and log in as root or as an account with passwordless sudo. Mosey is then"
+                + " installed in /opt and runs as the systemd service mosd, which also starts at"
+                + " boot.",
+            "One result line is printed per machine, and a failure does not affect the other"
+                + " machines. Fix the problem and run the same command again; machines that have"
+                + " already joined are left unchanged.",
+            "Up to 8 machines are added in parallel. On a terminal, ssh may prompt for passwords,"
+                + " one machine at a time. Port 17355 must be open between the machines.")
         .options(FILE, DRY_RUN, HOST, REPLACE, PATIENCE)
-        .exits("0:all are nodes of the cluster now", "1:one is not", "2:wrong usage")
+        .exits(
+            "0:all machines are in the cluster",
+            "1:at least one machine could not be added",
+            "2:usage error")
         .examples("moskey add ann@pc1 ann@pc2", "moskey add --file machines.txt")
         .does(Adding::run);
   }
@@ -140,10 +151,11 @@ public final class Adding {
       }
     }
     if (machines.isEmpty()) {
-      throw Failure.usage("which machine?", "moskey add ann@pc1 ann@pc2");
+      throw Failure.usage(
+          "no machines given", "name the machines to add, e.g. 'moskey add ann@pc1 ann@pc2'");
     }
     if (machines.size() > MACHINES_MOST) {
-      throw Failure.usage("these are more than " + MACHINES_MOST + " machines", null);
+      throw Failure.usage("cannot add more than " + MACHINES_MOST + " machines at once", null);
     }
     return List.copyOf(machines);
   }
@@ -167,7 +179,8 @@ public final class Adding {
               : script + "main";
       return script.getBytes(StandardCharsets.UTF_8);
     } catch (IOException damaged) {
-      throw Failure.refused("this installation is damaged: " + FileTrouble.why(damaged), null);
+      throw Failure.refused(
+          "the local Mosey installation is damaged: " + FileTrouble.why(damaged), null);
     }
   }
 
@@ -194,7 +207,9 @@ public final class Adding {
         print(added, width);
       }
     } catch (InterruptedException stopped) {
-      throw Failure.refused("interrupted", "type it again: what is well stays as it is");
+      throw Failure.refused(
+          "interrupted",
+          "run the command again; machines that have already joined are left unchanged");
     } catch (ExecutionException fault) {
       throw new IllegalStateException(fault.getCause());
     }
@@ -264,7 +279,7 @@ public final class Adding {
     try {
       return new SshLogin(ssh, run.caller().environment(), to, script, terminal);
     } catch (IOException failed) {
-      throw Failure.refused("ssh can't be started: " + failed.getMessage(), null);
+      throw Failure.refused("cannot start ssh: " + failed.getMessage(), null);
     }
   }
 
@@ -305,13 +320,13 @@ public final class Adding {
     if (answer.text("answer").isEmpty()) {
       throw lost(login);
     }
-    throw Failure.refused("it says: " + There.firstLine(answer.text("answer")), null);
+    throw Failure.refused("remote error: " + There.firstLine(answer.text("answer")), null);
   }
 
   private static String node(JsonValue answer) {
     if (answer.has("error")) {
       JsonValue error = answer.get("error");
-      throw Failure.refused("it says: " + error.text("message", ""), error.text("hint"));
+      throw Failure.refused("remote error: " + error.text("message", ""), error.text("hint"));
     }
     return answer.get("items").items().getFirst().text("name", "");
   }
@@ -320,8 +335,8 @@ public final class Adding {
     login.close();
     List<String> said = login.said();
     return Failure.refused(
-        "the connection was lost" + (said.isEmpty() ? "" : ": " + said.getLast()),
-        "type it again: what is well stays as it is");
+        "ssh connection lost" + (said.isEmpty() ? "" : ": " + said.getLast()),
+        "run the command again; machines that have already joined are left unchanged");
   }
 
   /** The same for all; who is reached first shows by which address this machine is reached. */

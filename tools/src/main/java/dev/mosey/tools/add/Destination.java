@@ -39,7 +39,7 @@ record Destination(String user, String host, int port) {
   }
 
   private static Failure malformed(String typed) {
-    return Failure.usage("'" + typed + "' is no machine", "write [USER@]HOST, as for ssh");
+    return Failure.usage("invalid ssh destination '" + typed + "'", "write [USER@]HOST[:PORT]");
   }
 
   /** The words of ssh that lead there, behind its other options. */

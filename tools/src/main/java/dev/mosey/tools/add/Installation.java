@@ -75,7 +75,7 @@ final class Installation {
           / BYTES_OF_MB;
     } catch (IOException unreadable) {
       throw Failure.refused(
-          "this installation can't be read: " + FileTrouble.why(unreadable), null);
+          "cannot read the local Mosey installation: " + FileTrouble.why(unreadable), null);
     }
   }
 
@@ -120,14 +120,14 @@ final class Installation {
         to.finish();
       }
       if (tar.waitFor() != 0) {
-        throw new IOException("tar does not read all of " + home);
+        throw new IOException("tar failed on " + home);
       }
       packed = archive;
       return archive;
     } catch (IOException failed) {
       throw Failure.refused(
-          "this installation can't be packed: " + FileTrouble.why(failed),
-          "is there room in " + System.getProperty("java.io.tmpdir") + "?");
+          "cannot archive the local Mosey installation: " + FileTrouble.why(failed),
+          "check for free space in " + System.getProperty("java.io.tmpdir"));
     } catch (InterruptedException stopped) {
       throw Failure.refused("interrupted", null);
     }

@@ -196,7 +196,7 @@ final class SshLogin implements AutoCloseable {
     CompletableFuture<Void> end =
         CompletableFuture.runAsync(
             () -> {
-              remember("no answer within " + most.toSeconds() + " s");
+              remember("no response within " + most.toSeconds() + " s");
               ssh.destroy();
             },
             later);

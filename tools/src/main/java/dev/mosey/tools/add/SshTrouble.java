@@ -36,22 +36,26 @@ final class SshTrouble {
               .findFirst()
               .orElse("ssh-keygen -R '" + to.host() + "'");
       return Failure.refused(
-          "it has another host key than before",
-          "if it was installed anew: " + forget + "; else somebody may be in its place");
+          "the ssh host key has changed",
+          "another machine may be impersonating this host; if the host was reinstalled, run: "
+              + forget);
     }
     if (has(said, "Host key verification failed")) {
       return Failure.refused(
-          "this account does not know its host key", to.command() + " shows it and asks you");
+          "the ssh host key is not in your known_hosts",
+          "run '" + to.command() + "' to verify and accept the key");
     }
     if (has(said, "Permission denied (")) {
       return asked
-          ? Failure.refused("nobody got in as that user", "try " + to.command())
+          ? Failure.refused("ssh authentication failed", "check that '" + to.command() + "' works")
           : Failure.refused(
-              "it wants a password, and nobody is here to type it",
-              "type this at a terminal, or give it your key: ssh-copy-id " + to.account());
+              "ssh needs a password but has no terminal to prompt on",
+              "run the command on a terminal, or install your key with 'ssh-copy-id "
+                  + to.account()
+                  + "'");
     }
     if (has(said, "Could not resolve hostname")) {
-      return Failure.refused("no machine of this name is known here", "is it spelt right?");
+      return Failure.refused("cannot resolve the host name", "check the spelling");
     }
     for (String line : said) {
       Matcher noWay = NO_WAY.matcher(line);
@@ -59,17 +63,19 @@ final class SshTrouble {
         return noWay(noWay.group(1), noWay.group(2).strip());
       }
     }
-    String last = said.isEmpty() ? "ssh said nothing" : said.getLast();
-    return Failure.refused("no login: " + last.replaceFirst("^ssh: ", ""), "try " + to.command());
+    String last = said.isEmpty() ? "ssh printed no error message" : said.getLast();
+    return Failure.refused(
+        "cannot log in: " + last.replaceFirst("^ssh: ", ""),
+        "check that '" + to.command() + "' works");
   }
 
   private static Failure noWay(String port, String why) {
-    String what = "its port " + port + " for ssh can't be reached: " + why;
+    String what = "cannot connect to ssh port " + port + ": " + why;
     return Failure.refused(
         what,
         why.equalsIgnoreCase("connection refused")
-            ? "install openssh-server there"
-            : "is it on, and does its firewall let that port in?");
+            ? "install or start openssh-server on that machine"
+            : "check that the machine is on and that its firewall allows the port");
   }
 
   private static boolean has(List<String> said, String words) {

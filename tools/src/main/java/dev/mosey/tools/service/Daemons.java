@@ -109,7 +109,7 @@ final class Daemons {
       remember(node.name(), process.toHandle(), logFrom);
       return new Started(node.name(), process.toHandle());
     } catch (IOException failed) {
-      throw Failure.refused(node.name() + " could not be started: " + failed.getMessage(), null);
+      throw Failure.refused("cannot start " + node.name() + ": " + failed.getMessage(), null);
     }
   }
 
@@ -129,8 +129,8 @@ final class Daemons {
     Path found = named != null ? Path.of(named) : called != null ? called : own;
     if (found == null || !Files.isExecutable(found)) {
       throw Failure.refused(
-          "mosd is not found" + (found == null ? " on the PATH" : " at " + found),
-          "MOSEY_MOSD names it");
+          "cannot find mosd" + (found == null ? " on the PATH" : " at " + found),
+          "set MOSEY_MOSD to the path of mosd");
     }
     return found;
   }
@@ -199,16 +199,17 @@ final class Daemons {
     if (2 * down.size() < nodes.all().size()) {
       return obstacle == null
           ? Failure.refused(
-              name + " is not ready yet", "it goes on starting; its log is " + nodes.log(name))
+              name + " is not ready yet",
+              "the node is still starting; see the log at " + nodes.log(name))
           : Failure.refused(obstacle.message(), hint(name, obstacle));
     }
     return Failure.refused(
         name
-            + " is not ready yet: it looks for its cluster, and "
+            + " is not ready yet: waiting for a cluster quorum, but "
             + String.join(" and ", down)
             + (down.size() == 1 ? " is" : " are")
             + " down",
-        "mosixd start brings back all that were started");
+        "run 'mosixd start' to start all your nodes");
   }
 
   /**
@@ -238,7 +239,9 @@ final class Daemons {
   }
 
   private String hint(String name, DaemonError error) {
-    return error == null || error.hint() == null ? "its log is " + nodes.log(name) : error.hint();
+    return error == null || error.hint() == null
+        ? "see the log at " + nodes.log(name)
+        : error.hint();
   }
 
   private boolean ready(RunNote note) {

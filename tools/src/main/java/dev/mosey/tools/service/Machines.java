@@ -73,16 +73,17 @@ public final class Machines {
 
   /** What somebody is told who wants others to join nobody. */
   public static Failure noneIsUp() {
-    return Failure.refused("no node is up, so nobody could be joined", "mosixd start");
+    return Failure.refused(
+        "no node is up, so other machines have no cluster to join", "run 'mosixd start' first");
   }
 
   private static List<String> opened(Run run, String typed) {
     List<RunNote> closed = closed(run);
     if (closed.isEmpty()) {
       throw Failure.refused(
-          "every node listens on this machine only, and none of them is yours here",
-          "start them with --host ADDR, an address that others reach;"
-              + " for a service that is MOSD_HOST in /etc/default/mosd");
+          "all nodes listen on loopback only, and you did not start any of them on this machine",
+          "start the nodes with --host ADDR, using an address that other machines can reach; for"
+              + " the mosd service, set MOSD_HOST in /etc/default/mosd");
     }
     String host =
         typed != null
@@ -91,11 +92,15 @@ public final class Machines {
                 .orElseThrow(
                     () ->
                         Failure.refused(
-                            "this machine has no address that others reach",
-                            "connect it to a network, or name one with --host ADDR"));
+                            "this machine has no address that other machines can reach",
+                            "connect to a network, or give an address with --host ADDR"));
     String names = String.join(", ", closed.stream().map(RunNote::name).toList());
     boolean one = closed.size() == 1;
-    run.note(names + (one ? " listens" : " listen") + " on this machine only: opening at " + host);
+    run.note(
+        names
+            + (one ? " listens" : " listen")
+            + " on loopback only; restarting to listen on "
+            + host);
     List<String> seeds = open(run, closed, host);
     return seeds.subList(0, Math.min(seeds.size(), SEEDS_MOST));
   }
@@ -114,14 +119,15 @@ public final class Machines {
     String name = typed == null ? service.preset().name() : name(typed);
     if (service.any(name) != null) {
       throw Failure.refused(
-          "a node of yours runs here already: " + name,
-          "stop it first (mosixd stop), then join again");
+          "your node " + name + " is already running on this machine",
+          "run 'mosixd stop', then join again");
     }
     Optional<String> silence = silence(seeds);
     if (silence.isPresent()) {
       throw Failure.refused(
           silence.get(),
-          "nodes must be up there, and its firewall must let that port in; then join again");
+          "check that the node at that address is up and that its firewall allows the port, then"
+              + " join again");
     }
     Nodes nodes = service.nodes();
     Nodes.Recorded before = nodes.get(name);
@@ -164,9 +170,11 @@ public final class Machines {
   private static Failure notLetIn(String name, String address, List<String> seeds) {
     return Failure.refused(
         name
-            + " was not let in: "
-            + silence(seeds).orElse(seeds.getFirst() + " does not answer it"),
-        "the others must reach " + address + ": a firewall here must let that port in");
+            + " could not join the cluster: "
+            + silence(seeds).orElse("no response to the join request from " + seeds.getFirst()),
+        "check that the other nodes can connect to "
+            + address
+            + " and that this machine's firewall allows the port");
   }
 
   /** Why nobody can be joined; empty when one of them takes a connection. */
@@ -178,7 +186,7 @@ public final class Machines {
         socket.connect(new InetSocketAddress(at.host(), at.port()), CONNECT_MILLIS);
         return Optional.empty();
       } catch (IOException failed) {
-        why = seed + " can't be reached from here: " + failed.getMessage();
+        why = "cannot connect to " + seed + ": " + failed.getMessage();
       }
     }
     return Optional.ofNullable(why);
@@ -214,14 +222,20 @@ public final class Machines {
       Nodes.Recorded known = nodes.get(note.name());
       if (known == null) {
         throw Failure.refused(
-            note.name() + " was not started by mosixd, and listens on this machine only",
-            "start it with --host " + host + ", or set that with mosconf --host " + host);
+            note.name()
+                + " listens on loopback only and cannot be reconfigured because mosixd did not"
+                + " start it",
+            "restart the node with --host "
+                + host
+                + ", or run 'mosconf --host "
+                + host
+                + "' before restarting");
       }
       for (int port : List.of(known.port(), known.httpPort())) {
         if (!Ports.isFree(port, host)) {
           throw Failure.refused(
-              "port " + port + " on " + host + " can't be had for " + note.name(),
-              "stop who has it, or name another address with --host");
+              "cannot bind port " + port + " on " + host + " for node " + note.name(),
+              "stop the program that uses the port, or choose another address with --host");
         }
       }
     }
@@ -240,7 +254,8 @@ public final class Machines {
       while (before.equals(daemons.noteOf(note.name())) || daemons.noteOf(note.name()).isEmpty()) {
         if (System.nanoTime() > deadline || !note.alive()) {
           throw Failure.refused(
-              note.name() + " does not come back at " + host, "mosixd start brings it back");
+              note.name() + " did not come back up on " + host,
+              "run 'mosixd start' to start the node");
         }
         Daemons.pause();
       }

@@ -10,20 +10,32 @@ import java.util.List;
 /** {@code mosixd}: the user's own nodes on this machine. */
 public final class Mosixd {
   static final Option LOCAL =
-      Option.value("--local", "N", "A cluster of N nodes on this machine: alpha, beta, gamma, ...");
+      Option.value(
+          "--local",
+          "N",
+          "Start a cluster of N nodes on this machine, named alpha, beta, gamma, ...");
   static final Option FRESH =
-      Option.flag("--fresh", "Forgets what these nodes were: their data is deleted.");
-  static final Option NAME = Option.value("--name", "NAME", "The node's name; the host's.");
+      Option.flag("--fresh", "Delete the nodes' data and saved options before starting.");
+  static final Option NAME =
+      Option.value("--name", "NAME", "Set the node name (default: the short host name).");
   static final Option HOST =
-      Option.value("--host", "ADDR", "The address by which other machines reach it; 127.0.0.1.");
+      Option.value(
+          "--host",
+          "ADDR",
+          "Set the address at which other machines reach the node (default: 127.0.0.1).");
   static final Option SEED =
-      Option.value("--seed", "HOST:PORT", "A node of the cluster to join.").many();
-  static final Option SLOTS = Option.value("--slots", "N", "How many processes at most.");
+      Option.value("--seed", "HOST:PORT", "Join the cluster through the node at this address.")
+          .many();
+  static final Option SLOTS =
+      Option.value("--slots", "N", "Run at most N tasks at once (default: one per core).");
   static final Option PATIENCE =
-      Option.value("--patience", "D", "How long to wait for it to be ready or gone; 60s.");
+      Option.value(
+          "--patience",
+          "D",
+          "Wait up to D for the nodes (default: 60s to start, 90s to stop, 150s to restart).");
 
   private static final Operand NODES =
-      Operand.any("NODE", Values.NODE, "Which of yours; all of them by default.");
+      Operand.any("NODE", Values.NODE, "One of your nodes on this machine (default: all).");
 
   private Mosixd() {}
 
@@ -32,10 +44,10 @@ public final class Mosixd {
     return role(
         "qmd",
         "home",
-        "Starts a node that only queues: it keeps jobs and runs none",
-        "MOSIX had one queue manager for the cluster. Here every node with the role home keeps its"
-            + " own part of the queue, and one that is steady and hosts nothing is a good place to"
-            + " submit to.");
+        "Start a node that queues jobs but runs none",
+        "MOSIX had a single queue manager per cluster. In Mosey, every node with the home role"
+            + " keeps its own part of the queue. A stable node that runs no tasks is a good place"
+            + " to submit jobs.");
   }
 
   /** {@code remoted}: a node that only hosts guests. */
@@ -43,9 +55,10 @@ public final class Mosixd {
     return role(
         "remoted",
         "host",
-        "Starts a node that only hosts guests: it runs jobs and keeps none",
-        "What is submitted to it is kept by another node, whose name the id has; so a laptop that"
-            + " comes and goes takes work and never takes a queue away with it.");
+        "Start a node that runs jobs but queues none",
+        "A job submitted to this node is stored on another node, whose name appears in the job ID."
+            + " This suits a laptop that comes and goes: the laptop runs tasks, but no queue"
+            + " becomes unavailable when it leaves.");
   }
 
   private static Command<Run> role(String name, String role, String summary, String details) {
@@ -55,12 +68,14 @@ public final class Mosixd {
                 Run.command("start", summary)
                     .details(
                         details,
-                        "It is mosixd start -- --role "
+                        "This command is equivalent to 'mosixd start -- --role "
                             + role
-                            + ", and remembered like that: mosixd status, stop and restart are for"
-                            + " it as for all your nodes. Where you have nodes of another role"
-                            + " already, --name says which one is meant, or names one more.")
-                    .operands(Operand.any("OPTION", Values.ANY, "Given to mosd."))
+                            + "', and the role is saved. Manage the node with 'mosixd status',"
+                            + " 'mosixd stop' and 'mosixd restart'. If you already have nodes with"
+                            + " a different role, use --name to select one of them or to create a"
+                            + " new node.")
+                    .operands(
+                        Operand.any("OPTION", Values.ANY, "An option to pass to mosd, after --."))
                     .options(FRESH, NAME, HOST, SEED, SLOTS, PATIENCE)
                     .examples(name + " start", name + " start --seed 10.0.0.5:17355")
                     .does(run -> Service.startAs(run, role))))
@@ -68,22 +83,24 @@ public final class Mosixd {
   }
 
   public static Command<Run> command() {
-    return Run.command("mosixd", "Start, stop and look at your own nodes on this machine")
+    return Run.command("mosixd", "Start, stop and list your nodes on this machine")
         .verbs(
             List.of(
-                Run.command("start", "Starts what is not running, and waits until it is ready")
+                Run.command("start", "Start your nodes and wait until they are ready")
                     .details(
-                        "What a node was started with is remembered: the next start resumes it,"
-                            + " with the work that it had. Its log is"
+                        "Nodes that are already running are left unchanged. Each node's options are"
+                            + " saved, and the next start brings the node back with the same"
+                            + " options and jobs. The node logs to"
                             + " ${XDG_STATE_HOME:-~/.local/state}/mosey/NAME.log.",
-                        "Words after -- are given to mosd as they are; mosd --help lists them. An"
-                            + " option that is given again replaces its earlier value and leaves"
-                            + " the others; --label= takes it back.")
+                        "Arguments after -- are passed to mosd unchanged; see 'mosd --help'. Giving"
+                            + " an option again replaces its saved value and keeps the other saved"
+                            + " options. An empty value, as in --label=, removes a saved option.")
                     .operands(
                         Operand.any(
                             "NODE",
                             Values.NODE,
-                            "Which of yours; all of them by default. Options for mosd follow."))
+                            "One of your nodes on this machine (default: all). Options for mosd may"
+                                + " follow after --."))
                     .options(LOCAL, FRESH, NAME, HOST, SEED, SLOTS, PATIENCE)
                     .examples(
                         "mosixd start",
@@ -91,20 +108,23 @@ public final class Mosixd {
                         "mosixd start beta",
                         "mosixd start --host 10.0.0.5 -- --label fast")
                     .does(Service::start),
-                Run.command("status", "Which of your nodes run")
+                Run.command("status", "Show which of your nodes are running")
                     .operands(NODES)
                     .exits(
-                        "0:all that were started run",
-                        "1:one does not, or there is none",
-                        "2:wrong usage")
+                        "0:all listed nodes are up",
+                        "1:a node is not up, or no node has been started",
+                        "2:usage error")
                     .examples("mosixd status")
                     .does(Service::status),
-                Run.command("stop", "Stops them: what runs moves, checkpoints or ends first")
+                Run.command("stop", "Drain and stop your nodes")
+                    .details(
+                        "Running tasks are migrated, checkpointed or terminated before the daemon"
+                            + " exits.")
                     .operands(NODES)
                     .options(PATIENCE)
                     .examples("mosixd stop", "mosixd stop gamma")
                     .does(Service::stop),
-                Run.command("restart", "Replaces their daemons; commands that run there run on")
+                Run.command("restart", "Restart your nodes; running commands continue")
                     .operands(NODES)
                     .options(PATIENCE)
                     .examples("mosixd restart beta")

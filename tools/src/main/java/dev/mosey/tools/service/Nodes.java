@@ -175,8 +175,8 @@ public final class Nodes {
       // Nothing was started yet.
     } catch (IOException | IllegalArgumentException damaged) {
       throw Failure.refused(
-          file() + " is not readable: " + damaged.getMessage(),
-          "delete it: the nodes' data stays, and mosixd start records anew");
+          "cannot read '" + file() + "': " + damaged.getMessage(),
+          "delete the file and run 'mosixd start' to recreate it; the nodes' data is not affected");
     }
   }
 
@@ -202,8 +202,7 @@ public final class Nodes {
           written, file(), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException unwritable) {
       throw Failure.refused(
-          "'" + state + "' can't be written to",
-          "set XDG_STATE_HOME, or HOME, to a directory of yours");
+          "cannot write to '" + state + "'", "set XDG_STATE_HOME or HOME to a writable directory");
     }
   }
 
@@ -269,7 +268,7 @@ public final class Nodes {
         deleteAll(data);
       }
     } catch (IOException kept) {
-      throw Failure.refused(data + " can't be deleted: " + kept.getMessage(), null);
+      throw Failure.refused("cannot delete '" + data + "': " + kept.getMessage(), null);
     }
   }
 

@@ -32,7 +32,7 @@ public final class Ports {
     try {
       InetAddress.getByName(host);
     } catch (java.net.UnknownHostException unknown) {
-      throw Failure.usage("--host: '" + host + "' is not known here", null);
+      throw Failure.usage("cannot resolve '" + host + "' (--host)", null);
     }
     for (int port = from; port < from + PORTS_TRIED; port++) {
       if (!taken.contains(port) && isFree(port, host)) {
@@ -40,7 +40,7 @@ public final class Ports {
       }
     }
     throw Failure.refused(
-        "no port from " + from + " to " + (from + PORTS_TRIED) + " can be used on " + host,
-        "is this an address of this machine?");
+        "cannot bind any port from " + from + " to " + (from + PORTS_TRIED - 1) + " on " + host,
+        "check that the address belongs to this machine");
   }
 }

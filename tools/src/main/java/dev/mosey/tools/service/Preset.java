@@ -70,8 +70,8 @@ final class Preset {
     }
     if (!set.matches("[0-9]{1,5}") || Integer.parseInt(set) > PORT_MOST) {
       throw Failure.usage(
-          "%s must be a port from 0 to %d, was '%s'"
-              .formatted(variable("mosd." + key), PORT_MOST, set),
+          "invalid value '%s' for %s: expected a port from 0 to %d"
+              .formatted(set, variable("mosd." + key), PORT_MOST),
           null);
     }
     return Integer.parseInt(set);

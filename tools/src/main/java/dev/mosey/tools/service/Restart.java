@@ -61,7 +61,7 @@ final class Restart {
       restarted.add(restart.awaitSuccessor(away.remove()));
     }
     if (restarted.isEmpty() && run.mode() != Mode.JSON) {
-      run.note("none of your nodes runs here");
+      run.note("you have no running nodes on this machine");
     }
     restart.awaitEachOther(restarted);
     service.print(restarted, Set.of(), " was restarted: ");
@@ -89,7 +89,8 @@ final class Restart {
     RunNote note = asked.note();
     while (asked.before().equals(daemons.noteOf(note.name())) && note.alive()) {
       if (System.nanoTime() > asked.deadline()) {
-        throw Failure.refused(note.name() + " does not restart", "its log may say why");
+        throw Failure.refused(
+            "timed out waiting for " + note.name() + " to restart", "check the node's log");
       }
       Daemons.pause();
     }

@@ -76,20 +76,23 @@ public final class Service {
       if (nodes.get(word) == null) {
         String near = near(word, null);
         throw Failure.usage(
-            "'" + word + (near == null ? "' is no option of mosd" : "' is no node of yours"),
-            near == null ? "mosixd start --name NAME starts a node of yours" : near);
+            "you have no node named '" + word + "' on this machine",
+            near == null
+                ? "run 'mosixd start --name NAME' to create a node; put options for mosd after --"
+                : near);
       }
     }
     List<String> names = names();
     boolean fresh = run.in().has(Mosixd.FRESH);
     if (fresh && preset().data() != null) {
       throw Failure.refused(
-          "the data is in " + preset().data() + ", as configured: --fresh leaves that alone",
-          "delete it yourself, then start without --fresh");
+          "--fresh does not delete the configured data directory " + preset().data(),
+          "delete the directory manually, then start without --fresh");
     }
     for (String name : fresh ? names : List.<String>of()) {
       if (any(name) != null) {
-        throw Failure.refused(name + " is running", "mosixd stop, then start --fresh");
+        throw Failure.refused(
+            "cannot use --fresh while " + name + " is running", "run 'mosixd stop' first");
       }
       nodes.forget(name);
     }
@@ -99,7 +102,7 @@ public final class Service {
         before.put(name, nodes.get(name));
         record(name);
       } else if (givesMore(name)) {
-        run.note(name + " was up already: it keeps what it was started with");
+        run.note(name + " is already running; the new options were ignored");
       }
     }
     nodes.write();
@@ -164,7 +167,8 @@ public final class Service {
     Long local = run.in().number(Mosixd.LOCAL, 1, LOCAL_NAMES.size());
     String name = run.in().text(Mosixd.NAME);
     if (local != null && name != null) {
-      throw Failure.usage("--local names the nodes itself, so --name does not go with it", null);
+      throw Failure.usage(
+          "cannot combine --name with --local, which names the nodes automatically", null);
     }
     if (!named().isEmpty()) {
       return named();
@@ -193,8 +197,10 @@ public final class Service {
             .toList();
     if (!changed.isEmpty()) {
       throw Failure.refused(
-          "this would change the role of " + String.join(", ", changed),
-          run.in().tool().name() + " start --name NAME is for one node, known here or new");
+          "refusing to change the role of " + String.join(", ", changed),
+          "run '"
+              + run.in().tool().name()
+              + " start --name NAME' to change one node's role or to create a new node");
     }
   }
 
@@ -324,7 +330,7 @@ public final class Service {
       case QUIET -> notes.forEach(note -> run.out().println(note.name()));
       case TABLE, WIDE -> {
         for (RunNote note : notes) {
-          String how = before.contains(note.name()) ? " was up already: " : done;
+          String how = before.contains(note.name()) ? " is already up: " : done;
           run.out().println(note.name() + how + note.url());
         }
       }
@@ -384,7 +390,7 @@ public final class Service {
       case QUIET -> names.forEach(run.out()::println);
       case TABLE, WIDE -> {
         if (table.isEmpty()) {
-          run.note("none of your nodes was started here");
+          run.note("you have not started any nodes on this machine");
         } else {
           run.table(table);
         }
@@ -415,9 +421,9 @@ public final class Service {
   private Failure unknown(String name) {
     String hint =
         nodes.get(name) == null
-            ? near(name, "mosixd status lists them")
-            : "mosixd start " + name + " starts it";
-    String what = "no node '" + name + "' of yours runs here";
+            ? near(name, "run 'mosixd status' to list your nodes")
+            : "run 'mosixd start " + name + "' to start the node";
+    String what = "you have no running node named '" + name + "' on this machine";
     return new Failure(Failure.REFUSED, "not_found", what, hint);
   }
 
@@ -443,8 +449,9 @@ public final class Service {
     }
     if (!left.isEmpty()) {
       throw Failure.refused(
-          String.join(", ", left) + " is still draining",
-          "it ends when what runs there has moved, checkpointed or ended");
+          "timed out waiting for " + String.join(", ", left) + " to drain and stop",
+          "check again with 'mosixd status'; a node stops once its tasks have migrated,"
+              + " checkpointed or exited");
     }
     if (run.in().command().name().equals("stop")) {
       switch (run.mode()) {
@@ -453,7 +460,7 @@ public final class Service {
         case TABLE, WIDE -> {}
       }
       if (running.isEmpty() && run.mode() != Mode.JSON) {
-        run.note("none of your nodes runs here");
+        run.note("you have no running nodes on this machine");
       }
     }
     return 0;

@@ -33,14 +33,14 @@ start_service() {
 
 # Sets answer to the node when it is up, within $1 seconds, by the seeds $2.
 serve() {
-  said=$(start_service "$2" 2>&1 </dev/null) || fail "its service can't be set up: $(printf %s "$said" | tail -n 1)"
+  said=$(start_service "$2" 2>&1 </dev/null) || fail "cannot set up the mosd service: $(printf %s "$said" | tail -n 1)"
   until=$(($(date +%s) + $1))
   while [ "$(date +%s)" -lt "$until" ]; do
     answer=$("$bin/mosixd" status -o json 2>/dev/null </dev/null)
     case $answer in *'"state":"up"'*) return ;; esac
-    systemctl --quiet is-active mosd || fail "its service has ended; journalctl -u mosd there says why"
+    systemctl --quiet is-active mosd || fail "the mosd service exited; run 'journalctl -u mosd' on that machine to see why"
     # sleeps because nothing tells when it is let in
     sleep 1
   done
-  fail "its service was not let in, and goes on asking; port 17355 must be open both ways, and journalctl -u mosd there says more"
+  fail "the mosd service has not joined the cluster yet and keeps retrying; open port 17355 in both directions, and run 'journalctl -u mosd' on that machine for details"
 }

@@ -7,7 +7,7 @@ export LC_ALL PATH
 place=${XDG_DATA_HOME:-$HOME/.local/share}/mosey
 link=$HOME/.local/lib/mosey
 commands=$HOME/.local/bin
-disk=$HOME disk_name="its home directory"
+disk=$HOME disk_name="the home directory"
 package=
 new=
 
@@ -62,17 +62,17 @@ tell() {
 # Takes an installation from standard input as $place/$1, and has links lead to it.
 take() {
   to=$place/$1
-  mkdir -p "$place" "${link%/*}" "$commands" || fail "$disk_name can't be written"
+  mkdir -p "$place" "${link%/*}" "$commands" || fail "cannot write to $disk_name"
   new=$place/.new-$$
   rm -rf "$new"
-  said=$(mkdir "$new" 2>&1 && tar -xzof - --no-same-permissions -C "$new" 2>&1) || fail "Mosey can't be copied there: $(printf %s "$said" | sed -n '/^tar: Exiting\|^tar: Child\|^$/!p' | tail -n 1)"
+  said=$(mkdir "$new" 2>&1 && tar -xzof - --no-same-permissions -C "$new" 2>&1) || fail "cannot copy Mosey: $(printf %s "$said" | sed -n '/^tar: Exiting\|^tar: Child\|^$/!p' | tail -n 1)"
   # Another machine with the same home directory may have been quicker.
   if ! works "$to/bin"; then
     rm -rf "$to"
-    mv -T "$new" "$to" 2>/dev/null || works "$to/bin" || fail "$to can't be written"
+    mv -T "$new" "$to" 2>/dev/null || works "$to/bin" || fail "cannot write to $to"
   fi
   bin=$to/bin
-  said=$("$bin/moskey" --version 2>&1 </dev/null) || fail "Mosey was copied and does not run there: $(printf %s "$said" | head -n 1)"
+  said=$("$bin/moskey" --version 2>&1 </dev/null) || fail "Mosey was copied but does not run on that machine: $(printf %s "$said" | head -n 1)"
   if [ -L "$link" ] || [ ! -e "$link" ]; then
     ln -sfn "$to" "$link"
     bin=$link/bin

@@ -114,17 +114,19 @@ class AddTest extends ToolTestBase {
   @CsvSource(
       delimiter = '|',
       value = {
-        "nobody | no machine of this name is known here; is it spelt right?",
-        "off | its port 22 for ssh can't be reached: No route to host; is it on, and does its"
-            + " firewall let that port in?",
-        "silent | its port 22 for ssh can't be reached: Connection timed out; is it on, and does"
-            + " its firewall let that port in?",
-        "closed | its port 22 for ssh can't be reached: Connection refused; install openssh-server"
-            + " there",
-        "strange | this account does not know its host key; ssh ann@strange shows it and asks you",
-        "refusing | it wants a password, and nobody is here to type it; type this at a terminal, or"
-            + " give it your key: ssh-copy-id ann@refusing",
-        "locked | no login: This account is currently not available.; try ssh ann@locked",
+        "nobody | cannot resolve the host name; check the spelling",
+        "off | cannot connect to ssh port 22: No route to host; check that the machine is on and"
+            + " that its firewall allows the port",
+        "silent | cannot connect to ssh port 22: Connection timed out; check that the machine is on"
+            + " and that its firewall allows the port",
+        "closed | cannot connect to ssh port 22: Connection refused; install or start"
+            + " openssh-server on that machine",
+        "strange | the ssh host key is not in your known_hosts; run 'ssh ann@strange' to verify and"
+            + " accept the key",
+        "refusing | ssh needs a password but has no terminal to prompt on; run the command on a"
+            + " terminal, or install your key with 'ssh-copy-id ann@refusing'",
+        "locked | cannot log in: This account is currently not available.; check that 'ssh"
+            + " ann@locked' works",
       })
   void whoIsNotLetInIsToldWhyAndStopsNobody(String host, String why) throws IOException {
     machine("pc1");
@@ -137,7 +139,7 @@ class AddTest extends ToolTestBase {
   @Test
   void aChangedHostKeyIsNoMatterOfPasswords() throws IOException {
     assertThat(typist.onTerminal().types("moskey add changed").out())
-        .startsWith("changed  failed: it has another host key than before; ")
+        .startsWith("changed  failed: the ssh host key has changed; ")
         .contains("ssh-keygen -f '/home/ann/.ssh/known_hosts' -R 'changed'");
     assertThat(kept("asked").lines()).hasSize(1);
   }
@@ -145,10 +147,10 @@ class AddTest extends ToolTestBase {
   @Test
   void atATerminalSshMayAskForAPassword() throws IOException {
     machine("asking");
-    assertThat(typist.types("moskey add asking").out()).contains("failed: it wants a password");
+    assertThat(typist.types("moskey add asking").out()).contains("failed: ssh needs a password");
     assertThat(typist.onTerminal().types("moskey add asking").out()).contains("joined: 8 cores");
     assertThat(typist.types("moskey add refusing").out())
-        .contains("failed: nobody got in as that user; try ssh refusing");
+        .contains("failed: ssh authentication failed; check that 'ssh refusing' works");
     assertThat(kept("asked").lines().toList().getLast()).contains(" BatchMode=no ");
   }
 
@@ -156,14 +158,13 @@ class AddTest extends ToolTestBase {
   @CsvSource(
       delimiter = '|',
       value = {
-        "uname | case $1 in -s) echo Linux ;; *) echo aarch64 ;; esac | it has no Mosey, and the"
-            + " one here is for Linux x86_64, not Linux aarch64; install Mosey there from a"
-            + " package",
-        "getconf | exit 1 | Mosey needs glibc, and it has another C library",
-        "df | echo /dev/sda1 9000000 8900000 102400 99% / | its home directory has room for 100 MB,"
-            + " and Mosey needs 200; make room there",
-        "tar | echo 'tar: a: Cannot write: No space left on device' >&2; exit 2 | Mosey can't be"
-            + " copied there: tar: a: Cannot write: No space left on device",
+        "uname | case $1 in -s) echo Linux ;; *) echo aarch64 ;; esac | cannot copy Mosey: the"
+            + " local build is for Linux x86_64, not Linux aarch64; install a Mosey package",
+        "getconf | exit 1 | Mosey requires glibc, but the machine has a different C library",
+        "df | echo /dev/sda1 9000000 8900000 102400 99% / | not enough disk space: the home"
+            + " directory has 100 MB free, but Mosey needs 200 MB; free up space on that machine",
+        "tar | echo 'tar: a: Cannot write: No space left on device' >&2; exit 2 | cannot copy"
+            + " Mosey: tar: a: Cannot write: No space left on device",
       })
   void whereMoseyCantBeCopiedNothingStays(String program, String says, String why)
       throws IOException {
@@ -194,7 +195,7 @@ class AddTest extends ToolTestBase {
         directory.resolve("pc7/nodes"), "{\"items\":[{\"name\":\"pc7\",\"state\":\"up\"}]}");
     Files.delete(directory.resolve("pc7/invitation"));
     assertThat(typist.types("moskey add pc7"))
-        .isEqualTo(new Seen(0, "pc7  is a node already: 8 cores, 31 GB\n", ""));
+        .isEqualTo(new Seen(0, "pc7  already a node: 8 cores, 31 GB\n", ""));
     assertThat(directory.resolve("pc7/invitation")).doesNotExist();
   }
 
@@ -203,9 +204,9 @@ class AddTest extends ToolTestBase {
     machine("pc1");
     Files.writeString(
         directory.resolve("pc1/answer"),
-        "{\"error\":{\"message\":\"pc1 was not let in: port 17355\",\"hint\":\"open it\"}}");
+        "{\"error\":{\"message\":\"pc1 could not join: port 17355\",\"hint\":\"open it\"}}");
     assertThat(typist.types("moskey add pc1").out())
-        .isEqualTo("pc1  failed: it says: pc1 was not let in: port 17355; open it\n");
+        .isEqualTo("pc1  failed: remote error: pc1 could not join: port 17355; open it\n");
   }
 
   /** As people save them. */
@@ -236,7 +237,9 @@ class AddTest extends ToolTestBase {
     Files.writeString(directory.resolve("lab.txt"), name + "\n");
     Seen seen = typist.types("moskey add --file lab.txt");
     assertThat(seen.status()).isEqualTo(2);
-    assertThat(seen.err()).startsWith("moskey: lab.txt:1: '").contains("' is no machine\nhint: ");
+    assertThat(seen.err())
+        .startsWith("moskey: lab.txt:1: invalid ssh destination '")
+        .contains("'\nhint: ");
     assertThat(directory.resolve("asked")).doesNotExist();
     assertThat(node.asked()).isEmpty();
   }

@@ -30,7 +30,7 @@ class SharedStepTest {
   @Test
   void withoutSystemdNothingIsBegun() {
     said.remove("systemd");
-    assertThatThrownBy(() -> step(false)).hasMessageContaining("no systemd");
+    assertThatThrownBy(() -> step(false)).hasMessageContaining("does not run systemd");
   }
 
   @Test
@@ -44,6 +44,6 @@ class SharedStepTest {
   @Test
   void anOlderPackageGetsNoCopyBesideIt() {
     said.putAll(Map.of("package", "yes", "version", "moskey of Mosey 0.1"));
-    assertThatThrownBy(() -> step(false)).hasMessageContaining("package of Mosey is older");
+    assertThatThrownBy(() -> step(false)).hasMessageContaining("Mosey package is older");
   }
 }

@@ -86,8 +86,8 @@ class JoinTest {
     Seen seen = join("--name", "beta", "--patience", "200ms");
     assertThat(seen.status()).isEqualTo(1);
     assertThat(seen.err())
-        .startsWith("moskey: beta was not let in: ")
-        .contains("hint: the others must reach 127.0.0.1:");
+        .startsWith("moskey: beta could not join the cluster: ")
+        .contains("hint: check that the other nodes can connect to 127.0.0.1:");
     nothingStays();
     assertThat(ProcessHandle.current().children().filter(child -> !before.contains(child)))
         .allSatisfy(child -> assertThat(child.onExit()).succeedsWithin(Duration.ofSeconds(30)));
@@ -144,7 +144,7 @@ class JoinTest {
       closed = socket.getLocalPort();
     }
     assertThat(join(closed, "--replace", "--name", "beta").err())
-        .startsWith("moskey: 127.0.0.1:" + closed + " can't be reached from here: ")
+        .startsWith("moskey: cannot connect to 127.0.0.1:" + closed + ": ")
         .contains("firewall");
     assertThat(keys.read()).contains(before);
   }

@@ -70,6 +70,6 @@ class LateStartTest {
     typist.types("mosixd stop");
     mosd("");
     assertThat(late().err())
-        .startsWith("mosixd: alpha is not ready yet\nhint: it goes on starting");
+        .startsWith("mosixd: alpha is not ready yet\nhint: the node is still starting");
   }
 }

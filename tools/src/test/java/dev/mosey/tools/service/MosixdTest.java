@@ -119,8 +119,9 @@ class MosixdTest {
     assertThat(typist.types("mosixd stop"))
         .isEqualTo(new Seen(0, "alpha has stopped\nbeta has stopped\n", ""));
     assertThat(typist.types("mosixd stop"))
-        .isEqualTo(new Seen(0, "", "mosixd: none of your nodes runs here\n"));
-    assertThat(typist.types("mosixd stop beta").err()).endsWith("mosixd start beta starts it\n");
+        .isEqualTo(new Seen(0, "", "mosixd: you have no running nodes on this machine\n"));
+    assertThat(typist.types("mosixd stop beta").err())
+        .endsWith("run 'mosixd start beta' to start the node\n");
     assertThat(typist.types("mosixd start").status()).isZero();
     List<String> lines = started();
     assertThat(lines).hasSize(4);
@@ -184,7 +185,10 @@ class MosixdTest {
     typist.with("MOSD_PORT", "many");
     assertThat(typist.types("mosixd start --name other"))
         .isEqualTo(
-            new Seen(2, "", "mosixd: MOSD_PORT must be a port from 0 to 65535, was 'many'\n"));
+            new Seen(
+                2,
+                "",
+                "mosixd: invalid value 'many' for MOSD_PORT: expected a port from 0 to 65535\n"));
   }
 
   @Test
@@ -210,8 +214,8 @@ class MosixdTest {
                 1,
                 "",
                 """
-                mosixd: the data is in /somewhere, as configured: --fresh leaves that alone
-                hint: delete it yourself, then start without --fresh
+                mosixd: --fresh does not delete the configured data directory /somewhere
+                hint: delete the directory manually, then start without --fresh
                 """));
   }
 
@@ -249,7 +253,7 @@ class MosixdTest {
       assertThat(typist.types("mosixd " + verb + " gama").err())
           .as(verb)
           .startsWith("mosixd: ")
-          .contains(" of yours")
+          .contains(" node named 'gama' on this machine")
           .endsWith("\nhint: did you mean gamma?\n");
     }
   }
@@ -258,7 +262,7 @@ class MosixdTest {
   void aWordThatIsNoOptionIsRefusedAndNotRemembered() throws IOException {
     Seen wrong = typist.types("mosixd start foo");
     assertThat(wrong.status()).isEqualTo(2);
-    assertThat(wrong.err()).startsWith("mosixd: 'foo' is no option of mosd");
+    assertThat(wrong.err()).startsWith("mosixd: you have no node named 'foo'");
     assertThat(typist.types("mosixd start --local 1").status()).isZero();
     assertThat(started().getFirst()).doesNotContain("foo");
   }
@@ -267,7 +271,8 @@ class MosixdTest {
   void whatDidNotComeUpIsNotRememberedSoThatALaterStartWorks() throws IOException {
     Path broken = Files.writeString(directory.resolve("broken"), "");
     assertThat(typist.types("mosixd start --name q -- --bogus 1").status()).isEqualTo(1);
-    assertThat(typist.types("mosixd status q").err()).startsWith("mosixd: no node 'q' of yours");
+    assertThat(typist.types("mosixd status q").err())
+        .startsWith("mosixd: you have no running node named 'q'");
     Files.delete(broken);
     assertThat(typist.types("mosixd start --name q").status()).isZero();
     typist.types("mosixd stop");
@@ -283,7 +288,7 @@ class MosixdTest {
     typist.types("mosixd start --local 1");
     Seen again = typist.types("mosixd start -- --bogus");
     assertThat(again.err())
-        .isEqualTo("mosixd: alpha was up already: it keeps what it was started with\n");
+        .isEqualTo("mosixd: alpha is already running; the new options were ignored\n");
     assertThat(Files.readString(Nodes.file(directory.resolve("state/mosey"))))
         .doesNotContain("bogus");
   }
@@ -296,12 +301,12 @@ class MosixdTest {
             1,
             "",
             """
-            remoted: this would change the role of alpha, beta
-            hint: remoted start --name NAME is for one node, known here or new
+            remoted: refusing to change the role of alpha, beta
+            hint: run 'remoted start --name NAME' to change one node's role or to create a new node
             """);
     assertThat(typist.types("remoted start")).isEqualTo(refused);
     assertThat(typist.types("remoted start --name beta").err())
-        .isEqualTo("remoted: beta was up already: it keeps what it was started with\n");
+        .isEqualTo("remoted: beta is already running; the new options were ignored\n");
     typist.types("mosixd stop");
     assertThat(typist.types("remoted start")).isEqualTo(refused);
     assertThat(started()).hasSize(2);
@@ -350,7 +355,7 @@ class MosixdTest {
     assertThat(typist.types("mosixd start --local 2").out())
         .isEqualTo(
             """
-            alpha was up already: %1$s
+            alpha is already up: %1$s
             beta is up: %1$s
             """
                 .formatted(node.url()));
@@ -358,8 +363,8 @@ class MosixdTest {
     assertThat(typist.types("mosixd start --local 2 --fresh").err())
         .isEqualTo(
             """
-            mosixd: alpha is running
-            hint: mosixd stop, then start --fresh
+            mosixd: cannot use --fresh while alpha is running
+            hint: run 'mosixd stop' first
             """);
   }
 
@@ -380,7 +385,7 @@ class MosixdTest {
   @Test
   void statusFailsWhenOneIsDown() {
     assertThat(typist.types("mosixd status"))
-        .isEqualTo(new Seen(1, "", "mosixd: none of your nodes was started here\n"));
+        .isEqualTo(new Seen(1, "", "mosixd: you have not started any nodes on this machine\n"));
     typist.types("mosixd start --local 2");
     assertThat(typist.types("mosixd status").status()).isZero();
     typist.types("mosixd stop beta");
@@ -457,7 +462,7 @@ class MosixdTest {
   @Test
   void aRestartOfNothingSaysSo() {
     assertThat(typist.types("mosixd restart"))
-        .isEqualTo(new Seen(0, "", "mosixd: none of your nodes runs here\n"));
+        .isEqualTo(new Seen(0, "", "mosixd: you have no running nodes on this machine\n"));
   }
 
   @Test
@@ -480,7 +485,8 @@ class MosixdTest {
         "{\"items\":[{\"name\":\"alpha\",\"state\":\"up\",\"address\":\"127.0.0.1:1\"}]}");
     node.on("POST /nodes/alpha/restart", "{\"node\":\"alpha\",\"message\":\"alpha restarts\"}");
     node.doing("POST /nodes/alpha/restart", () -> signal("KILL", alpha));
-    assertThat(typist.types("moskey invite --host 127.0.0.2").err()).contains("does not come back");
+    assertThat(typist.types("moskey invite --host 127.0.0.2").err())
+        .contains("did not come back up");
     typist.types("mosixd start");
     assertThat(started().getLast()).contains("--host 127.0.0.2");
   }
@@ -550,15 +556,16 @@ class MosixdTest {
                 1,
                 "",
                 """
-                mosixd: beta is not ready yet: it looks for its cluster, and alpha is down
-                hint: mosixd start brings back all that were started
+                mosixd: beta is not ready yet: waiting for a cluster quorum, but alpha is down
+                hint: run 'mosixd start' to start all your nodes
                 """));
     assertThat(typist.types("mosixd stop").status()).isZero();
     // Two of three are a cluster: then it is only slow.
     assertThat(typist.types("mosixd start --local 3 --patience 100ms").status()).isEqualTo(1);
     assertThat(typist.types("mosixd stop gamma").status()).isZero();
     assertThat(typist.types("mosixd start beta --patience 100ms").err())
-        .startsWith("mosixd: beta is not ready yet\nhint: it goes on starting; its log is ");
+        .startsWith(
+            "mosixd: beta is not ready yet\nhint: the node is still starting; see the log at ");
     assertThat(typist.types("mosixd stop").status()).isZero();
   }
 }

@@ -2,6 +2,7 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.slurm.SlurmFields.Column;
@@ -42,9 +43,53 @@ public final class Sacct {
   private Sacct() {}
 
   public static Command<Run> command() {
-    return SlurmTool.of(
-            "sacct", "Tell what became of jobs of Mosey as Slurm's sacct does", WORDS, Sacct::run)
-        .examples("sacct -X -P -o JobID,State -j 17384729102", "sacct -S now-1day");
+    return SlurmTool.of("sacct", "Show job accounting data (Slurm-compatible)", WORDS, Sacct::run)
+        .details(
+            "sacct lists current and finished jobs, by default your own since midnight. Finished"
+                + " jobs are available for as long as the job history keeps them. Mosey has no job"
+                + " steps, so the output is always like that of Slurm's 'sacct -X'.",
+            "Fields for --format: JobID, JobIDRaw, JobName, User, Partition, Cluster, State,"
+                + " Reason, ExitCode, DerivedExitCode, Submit, Start, End, Elapsed, ElapsedRaw,"
+                + " Timelimit, NodeList, NNodes, AllocNodes, NCPUS, AllocCPUS, ReqCPUS, ReqMem,"
+                + " MaxRSS, TotalCPU, CPUTime, CPUTimeRaw, Priority and WorkDir. Other fields, such"
+                + " as Account and QOS, are empty.",
+            "Accepted but ignored: --accounts, --allclusters, --allocations (-X), --clusters,"
+                + " --completion, --duplicates, --long, --noconvert, --nodelist, --qos, --truncate,"
+                + " --units and --verbose.",
+            SlurmTool.COMMON_HELP)
+        .options(options())
+        .examples(
+            "sacct -X -P -o JobID,State -j 17384729102",
+            "sacct -S now-1day",
+            "sacct -a -s FAILED,TIMEOUT");
+  }
+
+  private static Option[] options() {
+    return new Option[] {
+      Option.value(
+          "-j, --jobs", "LIST", "Show the jobs with these IDs, regardless of user and time."),
+      Option.value("-u, --user", "USER", "Show this user's jobs (default: your own). Also --uid."),
+      Option.flag("-a, --allusers", "Show the jobs of all users."),
+      Option.value("--name", "LIST", "Show only jobs with these names."),
+      Option.value("-r, --partition", "LIST", "Show only jobs submitted to these partitions."),
+      Option.value(
+          "-s, --state",
+          "LIST",
+          "Show only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF or their long names."),
+      Option.value(
+          "-S, --starttime",
+          "TIME",
+          "Start the reporting period at TIME, e.g. now-2days, 08:30, 2030-01-31 or"
+              + " 2030-01-31T08:30 (default: midnight)."),
+      Option.value("-E, --endtime", "TIME", "End the reporting period at TIME (default: now)."),
+      Option.value("-o, --format", "LIST", "Choose the columns, each as FIELD or FIELD%WIDTH."),
+      Option.flag("-b, --brief", "Show only JobID, State and ExitCode."),
+      Option.flag("-n, --noheader", "Omit the header."),
+      Option.flag("-p, --parsable", "End each field with '|'."),
+      Option.flag(
+          "-P, --parsable2", "Separate the fields with '|', with none at the end of the line."),
+      Option.value("--delimiter", "TEXT", "Use TEXT instead of '|' with -p or -P.")
+    };
   }
 
   private static int run(Run run, SlurmWords.Read read) {
@@ -126,8 +171,8 @@ public final class Sacct {
       return at.toInstant(zone.getOffset(at));
     } catch (DateTimeException malformed) {
       throw Failure.usage(
-          option + " must be a time, was '" + text + "'",
-          "use now-2days, 08:30 or 2030-01-31T08:30");
+          "invalid time '" + text + "' for " + option,
+          "use a time such as now-2days, 08:30 or 2030-01-31T08:30");
     }
   }
 
@@ -137,7 +182,9 @@ public final class Sacct {
     for (String each : format.split(",")) {
       Matcher field = FIELD.matcher(each.strip());
       if (!field.matches()) {
-        throw Failure.usage("'" + each + "' is no field", "use names like JobID,State,ExitCode");
+        throw Failure.usage(
+            "invalid field '" + each + "' in --format",
+            "use field names such as JobID,State,ExitCode");
       }
       String name = SlurmFields.lower(field.group(1));
       int width =

@@ -75,7 +75,8 @@ public final class SbatchOptions {
     SlurmWords.Read read = WORDS.read(words);
     for (String name : read.options().keySet()) {
       if (REFUSED.contains(name)) {
-        throw Failure.usage("--" + name + " is not here, and the result would be another", null);
+        throw Failure.usage(
+            "--" + name + " is not supported", "remove the option if the job can run without it");
       }
     }
     given.putAll(read.options());
@@ -181,7 +182,8 @@ public final class SbatchOptions {
       return absent;
     }
     if (!COUNT.matcher(text).matches() || Long.parseLong(text) == 0) {
-      throw Failure.usage("--" + name + " must be a number from 1, was '" + text + "'", null);
+      throw Failure.usage(
+          "invalid value '" + text + "' for --" + name + ": expected a positive integer", null);
     }
     return Long.parseLong(text);
   }
@@ -192,14 +194,16 @@ public final class SbatchOptions {
     String least = nodes == null ? "1" : nodes.split("-", 2)[0];
     if (!least.equals("1")) {
       throw Failure.usage(
-          "--nodes=" + nodes + " asks for several nodes, and a task has one here",
-          "an array has its tasks on many: -a 1-" + least);
+          "--nodes=" + nodes + " is not supported: a task runs on a single node",
+          "to run independent tasks on several nodes, submit an array with '-a 1-" + least + "'");
     }
     long tasks = has("ntasks") ? count("ntasks", 1) : count("ntasks-per-node", 1);
     if (tasks > 1 && nodes == null) {
       throw Failure.usage(
-          "--ntasks=" + tasks + " may need several nodes, and a task has one here",
-          "add -N 1 to have them all on one; -c " + tasks + " is for the threads of one program");
+          "--ntasks=" + tasks + " may need several nodes, but multi-node jobs are not supported",
+          "add '-N 1' to run all tasks on one node, or use '-c "
+              + tasks
+              + "' for one multithreaded program");
     }
     return tasks;
   }
@@ -212,7 +216,13 @@ public final class SbatchOptions {
     }
     Matcher size = MEMORY.matcher(text);
     if (!size.matches()) {
-      throw Failure.usage("--mem must be a size like 4000 or 4G, was '" + text + "'", null);
+      throw Failure.usage(
+          "invalid value '"
+              + text
+              + "' for "
+              + (each ? "--mem-per-cpu" : "--mem")
+              + ": expected a size such as 4000 (MB) or 4G",
+          null);
     }
     double megabytes =
         Double.parseDouble(size.group(1))
@@ -236,7 +246,10 @@ public final class SbatchOptions {
     boolean fits = parts.length <= 3 && Stream.of(parts).allMatch(p -> COUNT.matcher(p).matches());
     if (!fits || dash == 0 || dash > 0 && !COUNT.matcher(text.substring(0, dash)).matches()) {
       throw Failure.usage(
-          "--time must be like 90 (minutes), 1:30:00 or 2-12:00:00, was '" + text + "'", null);
+          "invalid value '"
+              + text
+              + "' for --time: expected a duration such as 90 (minutes), 1:30:00 or 2-12:00:00",
+          null);
     }
     long seconds = 0;
     // Behind days the first is hours; without them one alone is minutes, and so is the first of
@@ -268,7 +281,9 @@ public final class SbatchOptions {
     Matcher later =
         Pattern.compile("now(?:\\+(\\d+)(second|minute|hour|day|week)?s?)?").matcher(text);
     if (!later.matches()) {
-      throw Failure.usage("--begin must be like 22:30 or now+1hour, was '" + text + "'", null);
+      throw Failure.usage(
+          "invalid value '" + text + "' for --begin: expected a time such as 22:30 or now+1hour",
+          null);
     }
     if (later.group(1) == null) {
       return null;
@@ -302,7 +317,7 @@ public final class SbatchOptions {
     String text = text("constraint");
     if (text != null && text.matches(".*[|*\\[\\]].*")) {
       throw Failure.usage(
-          "--constraint=" + text + ": only '&' is here: all labels must be there", null);
+          "--constraint=" + text + " is not supported: labels can only be combined with '&'", null);
     }
     return text == null ? null : text.replace('&', ',');
   }
@@ -339,7 +354,8 @@ public final class SbatchOptions {
     }
     String to = has("mail-user") ? text("mail-user") : "\"$(id -un)\"";
     if (has("mail-user") && !to.matches("[\\w.@+%,-]+")) {
-      throw Failure.usage("--mail-user must be an address, was '" + to + "'", null);
+      throw Failure.usage(
+          "invalid value '" + to + "' for --mail-user: expected an email address", null);
     }
     return "command -v mail >/dev/null || exit 0; "
         + (always ? "" : "[ \"$MOSEY_STATE\" = done ] || ")
@@ -354,7 +370,9 @@ public final class SbatchOptions {
       return;
     }
     if (text.contains("?")) {
-      throw Failure.usage("--dependency=" + text + ": all must hold here, there is no '?'", null);
+      throw Failure.usage(
+          "--dependency=" + text + " is not supported: dependencies cannot be combined with '?'",
+          "separate dependencies with ',' to wait for all of them");
     }
     for (String each : text.split(",")) {
       int colon = each.indexOf(':');
@@ -366,12 +384,12 @@ public final class SbatchOptions {
             case "aftercorr" -> "--after-each=";
             default ->
                 throw Failure.usage(
-                    "--dependency=" + each + " is not here",
-                    "afterok, afterany and aftercorr are, with the numbers of jobs");
+                    "--dependency=" + each + " is not supported",
+                    "use afterok:ID, afterany:ID or aftercorr:ID");
           };
       String ids = colon < 0 ? "" : each.substring(colon + 1).replace(':', ',');
       if (ids.isEmpty()) {
-        throw Failure.usage("--dependency=" + each + " names no job", null);
+        throw Failure.usage("--dependency=" + each + " has no job ID", null);
       }
       words.add(option + ids);
     }
@@ -448,7 +466,7 @@ public final class SbatchOptions {
       variables.put("SLURM_ARRAY_TASK_MAX", Integer.toString(array.indexAt(array.size() - 1)));
       variables.put("SLURM_ARRAY_TASK_STEP", Integer.toString(step));
     } catch (IllegalArgumentException malformed) {
-      throw Failure.usage("--array: " + malformed.getMessage(), null);
+      throw Failure.usage("invalid --array: " + malformed.getMessage(), null);
     }
   }
 
@@ -461,7 +479,8 @@ public final class SbatchOptions {
   public Boolean appends() {
     String mode = text("open-mode");
     if (mode != null && !mode.matches("a(ppend)?|t(runcate)?")) {
-      throw Failure.usage("--open-mode must be append or truncate, was '" + mode + "'", null);
+      throw Failure.usage(
+          "invalid value '" + mode + "' for --open-mode: expected append or truncate", null);
     }
     return mode == null ? null : mode.startsWith("a");
   }
@@ -473,8 +492,14 @@ public final class SbatchOptions {
     }
     Matcher wish = SIGNAL.matcher(text("signal"));
     if (!wish.matches()) {
-      throw Failure.usage("--signal must be like B:USR2@30, was '" + text("signal") + "'", null);
+      throw Failure.usage(
+          "invalid value '"
+              + text("signal")
+              + "' for --signal: expected [B:]SIG[@SECONDS], e.g. B:USR2@30",
+          null);
     }
+    // Validated here so that the hint shows sbatch's syntax.
+    SlurmTool.signalNumber(wish.group(2), "--signal B:USR2@30");
     boolean batch = wish.group(1) != null && wish.group(1).contains("B");
     return new Signal(
         wish.group(2), wish.group(3) == null ? 60 : Integer.parseInt(wish.group(3)), batch);

@@ -2,12 +2,14 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Operand;
+import dev.mosey.protocol.option.Option;
+import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Answer;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.queue.Steer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,13 +27,42 @@ public final class Scancel {
   private Scancel() {}
 
   public static Command<Run> command() {
-    return SlurmTool.of(
-            "scancel",
-            "Cancel or signal jobs of Mosey as Slurm's scancel does",
-            WORDS,
-            Scancel::run)
+    return SlurmTool.of("scancel", "Cancel or signal jobs (Slurm-compatible)", WORDS, Scancel::run)
+        .details(
+            "scancel cancels the given jobs, or sends them a signal with --signal. A job that has"
+                + " already finished is not an error.",
+            "Without job IDs, scancel acts on all jobs that match --user, --me, --name, --state and"
+                + " --partition; at least one of these filters is required. Only your own jobs"
+                + " match unless --user is given. With job IDs, the filters are ignored.",
+            "Accepted but ignored: --account, --batch, --clusters, --cron, --ctld, --full, --hurry,"
+                + " --interactive, --nodelist, --qos, --quiet, --reservation, --sibling, --verbose"
+                + " and --wckey. Unlike in Slurm, --account and --nodelist therefore do not narrow"
+                + " the selection, and --interactive does not ask for confirmation.",
+            SlurmTool.COMMON_HELP)
+        .operands(
+            Operand.any(
+                "JOB",
+                Values.ANY,
+                "A job ID, an array task (ID_3) or a range of array tasks (ID_[4-9])."))
+        .options(options())
         .examples(
-            "scancel 17384729102", "scancel 17384729102_[4-9]", "scancel -s USR1 17384729102");
+            "scancel 17384729102",
+            "scancel 17384729102_[4-9]",
+            "scancel -s USR1 17384729102",
+            "scancel --me --state PENDING");
+  }
+
+  private static Option[] options() {
+    return new Option[] {
+      Option.value(
+          "-s, --signal", "SIGNAL", "Send this signal, by name or number, instead of cancelling."),
+      Option.value("-u, --user", "USER", "Select this user's jobs."),
+      Option.flag("--me", "Select your own jobs."),
+      Option.value("-n, --name", "LIST", "Select jobs with these names. Also --jobname."),
+      Option.value(
+          "-t, --state", "LIST", "Select jobs in these states: PENDING, RUNNING or SUSPENDED."),
+      Option.value("-p, --partition", "LIST", "Select jobs submitted to these partitions.")
+    };
   }
 
   private static int run(Run run, SlurmWords.Read read) {
@@ -39,7 +70,9 @@ public final class Scancel {
     boolean chosen =
         Stream.of("user", "me", "name", "jobname", "state", "partition").anyMatch(read::has);
     if (ids.isEmpty() && !chosen) {
-      throw Failure.usage("No job identification provided", "like scancel 17384729102, or --me");
+      throw Failure.usage(
+          "No job identification provided",
+          "give a job ID, or a filter such as --me or --name NAME");
     }
     if (ids.isEmpty()) {
       ids = listed(run, read);
@@ -47,7 +80,8 @@ public final class Scancel {
     String verb = read.has("signal") ? "signal" : "cancel";
     JsonValue body =
         read.has("signal")
-            ? new JsonValue.Members().put("signal", Steer.signalNumber(read.text("signal")))
+            ? new JsonValue.Members()
+                .put("signal", SlurmTool.signalNumber(read.text("signal"), "--signal USR1"))
             : null;
     int status = 0;
     for (String id : ids) {

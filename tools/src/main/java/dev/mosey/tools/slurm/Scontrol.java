@@ -2,6 +2,9 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Operand;
+import dev.mosey.protocol.option.Option;
+import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
@@ -24,11 +27,34 @@ public final class Scontrol {
 
   public static Command<Run> command() {
     return SlurmTool.of(
-            "scontrol",
-            "Show and steer jobs of Mosey as Slurm's scontrol does",
-            WORDS,
-            Scontrol::run)
-        .examples("scontrol show job 17384729102", "scontrol hold 17384729102");
+            "scontrol", "Show and control jobs (Slurm-compatible)", WORDS, Scontrol::run)
+        .details(
+            "'show job [ID...]' prints the details of the given jobs, or of all unfinished jobs."
+                + " 'show node [NAME...]' and 'show partition [NAME]' do the same for nodes and"
+                + " partitions. 'show config' prints the few Slurm settings that workflow tools"
+                + " read.",
+            "'show hostnames [LIST]' expands a list such as n[1-3],login to one name per line"
+                + " (default: $SLURM_JOB_NODELIST). 'show hostlist LIST' prints LIST unchanged.",
+            "'hold ID...' (or uhold) keeps pending jobs from starting, and 'release ID...' releases"
+                + " them. 'requeue ID...' restarts running or finished jobs; a job may requeue"
+                + " itself. 'top ID...' moves pending jobs ahead in the queue. 'ping' checks that a"
+                + " node is reachable.",
+            "Other subcommands, such as update, suspend and resume, are rejected, and scontrol has"
+                + " no interactive mode. Use 'mosq cngpri' to change a priority, 'migrate ID"
+                + " freeze' to suspend a job, and 'mosctl drain' to drain a node.",
+            "Accepted but ignored: --all, --clusters, --details, --quiet and --verbose.",
+            SlurmTool.COMMON_HELP)
+        .operands(
+            Operand.maybe(
+                "SUBCOMMAND",
+                Values.ANY,
+                "One of show, hold, uhold, release, requeue, top and ping."),
+            Operand.any("ARG", Values.ANY, "An argument of the subcommand."))
+        .options(Option.flag("-o, --oneliner", "Print each job of 'show job' on one line."))
+        .examples(
+            "scontrol show job 17384729102",
+            "scontrol hold 17384729102",
+            "scontrol show hostnames 'n[1-3]'");
   }
 
   private static int run(Run run, SlurmWords.Read read) {
@@ -48,15 +74,15 @@ public final class Scontrol {
       }
       default ->
           throw Failure.usage(
-              "scontrol " + verb + " is not here",
-              "show job|node|config|hostnames, hold, release, requeue, top and ping are");
+              verb.isEmpty() ? "no subcommand given" : "subcommand '" + verb + "' is not supported",
+              "use show, hold, release, requeue, top or ping; see 'scontrol --help'");
     };
   }
 
   private static int steer(Run run, String verb, JsonValue body, List<String> typed) {
     List<String> ids = SlurmJobs.ids(typed);
     if (ids.isEmpty()) {
-      throw Failure.usage("no job was named", "scontrol " + verb + " 17384729102");
+      throw Failure.usage("no job ID given", "run 'squeue' to see job IDs");
     }
     ids.forEach(
         id -> run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body)).orFail());
@@ -96,8 +122,8 @@ public final class Scontrol {
               .forEach((name, nodes) -> run.out().println(Sinfo.partition(name, nodes)));
       default ->
           throw Failure.usage(
-              "scontrol show " + kind + " is not here",
-              "job, node, partition, config, hostnames are");
+              kind.isEmpty() ? "'show' needs an argument" : "'show " + kind + "' is not supported",
+              "use 'show' with job, node, partition, config, hostnames or hostlist");
     }
     return 0;
   }

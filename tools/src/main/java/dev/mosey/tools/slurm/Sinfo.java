@@ -1,6 +1,7 @@
 package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
+import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.SlurmFields.Column;
@@ -29,8 +30,38 @@ public final class Sinfo {
   private Sinfo() {}
 
   public static Command<Run> command() {
-    return SlurmTool.of("sinfo", "List nodes of Mosey as Slurm's sinfo does", WORDS, Sinfo::run)
-        .examples("sinfo", "sinfo -N");
+    return SlurmTool.of("sinfo", "List partitions and nodes (Slurm-compatible)", WORDS, Sinfo::run)
+        .details(
+            "sinfo prints one row for each partition and node state. The default partition 'mosey'"
+                + " contains all nodes, and each node label is a partition of the nodes that have"
+                + " the label.",
+            "A node's state is idle (no tasks), mix (some slots in use), alloc (all slots in use),"
+                + " drain (closed to some or all new tasks) or down (not up).",
+            "Fields for --format: %P and %R partition, %a availability, %l time limit, %D node"
+                + " count, %t and %T state, %N and %n node names, %c slots, %m memory in MB, %e"
+                + " free memory in MB, %O load. In a row for several nodes, %c, %m, %e and %O"
+                + " describe the first node. %G prints (null), %p prints 1, and other fields print"
+                + " N/A.",
+            "Accepted but ignored: --all, --clusters, --dead, --exact, --Format, --iterate,"
+                + " --list-reasons, --long, --responding, --sort, --summarize and --verbose.",
+            SlurmTool.COMMON_HELP)
+        .options(options())
+        .examples("sinfo", "sinfo -N", "sinfo -N -h -t idle -o '%N %c %m'");
+  }
+
+  private static Option[] options() {
+    return new Option[] {
+      Option.flag("-N, --Node", "Print one row for each node and partition."),
+      Option.value("-n, --nodes", "LIST", "List only these nodes, e.g. n[1-3],login."),
+      Option.value("-p, --partition", "LIST", "List only these partitions."),
+      Option.value(
+          "-t, --states",
+          "LIST",
+          "List only nodes in these states: idle, mix, alloc, drain or down."),
+      Option.value(
+          "-o, --format", "FORMAT", "Choose the columns as %[.][WIDTH]LETTER; a dot aligns right."),
+      Option.flag("-h, --noheader", "Omit the header line.")
+    };
   }
 
   private static int run(Run run, SlurmWords.Read read) {

@@ -75,7 +75,8 @@ public final class SlurmJobs {
       String part = String.join(",", ids.subList(from, Math.min(ids.size(), from + AT_ONCE)));
       JsonValue page = Pages.all(run.client(), "/jobs?ids=" + Pages.encode(part), Long.MAX_VALUE);
       items.addAll(page.get("items").items());
-      page.texts("incomplete").forEach(home -> run.note(home + " does not answer"));
+      page.texts("incomplete")
+          .forEach(home -> run.note("node " + home + " is unreachable; its jobs are not shown"));
     }
     return opened(items);
   }

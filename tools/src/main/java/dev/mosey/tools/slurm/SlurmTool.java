@@ -2,17 +2,25 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Common;
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Run;
+import dev.mosey.tools.queue.Steer;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntBiFunction;
 
 /** What Slurm's commands have in common: their words are read as Slurm reads them. */
 final class SlurmTool {
+  /** The last paragraph of each command's help. */
+  static final String COMMON_HELP =
+      "Long options may be abbreviated, and unknown options are rejected. Set"
+          + " MOSEY_NODE to choose the node to connect to, and MOSEY_KEY_DIR to choose the cluster"
+          + " key. See docs/for-slurm-users.md for other differences from Slurm.";
+
   private SlurmTool() {}
 
   /** A command whose options are Slurm's. */
@@ -21,16 +29,26 @@ final class SlurmTool {
     return model(name, summary).does(run -> run(run, words, does));
   }
 
-  /** The same for one that reads its words itself. */
+  /**
+   * The same for a command that parses its own arguments. Every argument reaches the action as an
+   * operand, so options and operands that are added to this model only appear in the help.
+   */
   static Command<Run> model(String name, String summary) {
     return Run.command(name, summary)
-        .details(
-            "Takes the options of Slurm's "
-                + name
-                + ", as far as they mean something here;"
-                + " docs/for-slurm-users.md has the differences.")
-        .operands(Operand.any("WORD", Values.ANY, "As Slurm has it."))
+        .common(List.of(Common.HELP, Common.VERSION))
+        .operands(Operand.any("ARG", Values.ANY, "Accepted and ignored."))
         .takesWithDash(word -> true);
+  }
+
+  /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */
+  static int signalNumber(String typed, String example) {
+    try {
+      return Steer.signalNumber(typed);
+    } catch (Failure invalid) {
+      throw Failure.usage(
+          "invalid signal '" + typed + "' for --signal",
+          "use a signal name or number, e.g. '" + example + "'");
+    }
   }
 
   private static int run(Run run, SlurmWords words, ToIntBiFunction<Run, SlurmWords.Read> does) {

@@ -94,7 +94,7 @@ final class SlurmWords {
     String name = whole(word.substring(2, equals < 0 ? word.length() : equals));
     Takes takes = options.get(name);
     if (equals >= 0 && takes == Takes.NONE) {
-      throw Failure.usage("--" + name + " takes no value", null);
+      throw Failure.usage("option --" + name + " does not take a value", null);
     }
     if (equals < 0 && takes == Takes.ONE) {
       put(found, name, value("--" + name, words, next));
@@ -129,7 +129,7 @@ final class SlurmWords {
 
   private static String value(String option, List<String> words, int next) {
     if (next == words.size()) {
-      throw Failure.usage(option + " needs a value", null);
+      throw Failure.usage("option " + option + " requires a value", null);
     }
     return words.get(next);
   }
@@ -147,7 +147,7 @@ final class SlurmWords {
 
   private Failure unknown(String option) {
     return Failure.usage(
-        command + " has no option " + option + " here",
-        "docs/for-slurm-users.md has what there is, and what stands for the rest");
+        "unknown or unsupported option " + option,
+        "run '" + command + " --help' to see the supported options");
   }
 }

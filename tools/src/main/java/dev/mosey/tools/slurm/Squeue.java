@@ -2,6 +2,9 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Operand;
+import dev.mosey.protocol.option.Option;
+import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.slurm.SlurmFields.Column;
@@ -73,8 +76,47 @@ public final class Squeue {
   private Squeue() {}
 
   public static Command<Run> command() {
-    return SlurmTool.of("squeue", "List jobs of Mosey as Slurm's squeue does", WORDS, Squeue::run)
-        .examples("squeue --me", "squeue -h -t all -o '%i %t'");
+    return SlurmTool.of("squeue", "List jobs in the queue (Slurm-compatible)", WORDS, Squeue::run)
+        .details(
+            "squeue lists the pending, running and suspended jobs of all users in the cluster."
+                + " Finished jobs are listed for one hour if --states selects them; use sacct for"
+                + " older jobs. The pending tasks of an array share one row.",
+            "Fields for --format: %i job ID, %A numeric job ID, %F array job ID, %K array task ID,"
+                + " %j name, %u user, %t and %T state, %r reason, %R node or reason, %N and %B"
+                + " node, %P partition, %M time used, %l time limit, %L time left, %V submit time,"
+                + " %S start time, %e end time, %D node count, %C cores, %m memory, %p and %Q"
+                + " priority, %Z working directory, %o command. %a, %k and %q print (null), and"
+                + " other fields print N/A.",
+            "Accepted but ignored: --account, --all, --array, --clusters, --federation, --hide,"
+                + " --iterate, --local, --noconvert, --nodelist, --qos, --sibling, --sort and"
+                + " --verbose.",
+            SlurmTool.COMMON_HELP)
+        .operands(
+            Operand.any(
+                "JOB", Values.ANY, "Another job ID for --jobs; ignored without that option."))
+        .options(options())
+        .examples("squeue --me", "squeue -j 17384729102 -l", "squeue -h -t all -o '%i %t'");
+  }
+
+  private static Option[] options() {
+    return new Option[] {
+      Option.value("-j, --jobs", "LIST", "List only the jobs with these IDs."),
+      Option.value("-u, --user", "LIST", "List only these users' jobs."),
+      Option.flag("--me", "List only your jobs."),
+      Option.value("-n, --name", "LIST", "List only jobs with these names."),
+      Option.value("-p, --partition", "LIST", "List only jobs submitted to these partitions."),
+      Option.value(
+          "-t, --states",
+          "LIST",
+          "List only jobs in these states: PD, R, S, CD, CA, F, TO, OOM, NF, their long names, or"
+              + " all (default: PD,R,S)."),
+      Option.value(
+          "-o, --format", "FORMAT", "Choose the columns as %[.][WIDTH]LETTER; a dot aligns right."),
+      Option.value(
+          "-O, --Format", "LIST", "Choose the columns by name, e.g. JobID:12,State,TimeUsed."),
+      Option.flag("-l, --long", "Show the full state name and the time limit."),
+      Option.flag("-h, --noheader", "Omit the header line.")
+    };
   }
 
   private static int run(Run run, SlurmWords.Read read) {
@@ -174,8 +216,8 @@ public final class Squeue {
     }
     if (columns.isEmpty()) {
       throw Failure.usage(
-          "'" + format + "' is no format",
-          "it has signs like %i: "
+          "invalid value '" + format + "' for --format: no fields found",
+          "write each field as % and one of these letters: "
               + LETTERS.keySet().stream()
                   .sorted()
                   .map(String::valueOf)

@@ -60,15 +60,16 @@ class SbatchOptionsTest extends ToolTestBase {
   @CsvSource(
       delimiter = '|',
       value = {
-        "-N 2 | --nodes=2 asks for several nodes",
+        "-N 2 | --nodes=2 is not supported: a task runs on a single node",
         "-n 8 | --ntasks=8 may need several nodes",
-        "-t soon | --time must be like 90",
-        "--mem=much | --mem must be a size",
-        "-d singleton | --dependency=singleton is not here",
-        "-C [a*2] | only '&' is here",
-        "--open-mode=write | --open-mode must be append or truncate",
-        "--container=x | --container is not here",
-        "--frob | sbatch has no option --frob"
+        "-t soon | invalid value 'soon' for --time: expected a duration such as 90",
+        "--mem=much | invalid value 'much' for --mem: expected a size",
+        "-d singleton | --dependency=singleton is not supported",
+        "-C [a*2] | labels can only be combined with '&'",
+        "--open-mode=write | invalid value 'write' for --open-mode: expected append or truncate",
+        "--container=x | --container is not supported",
+        "--signal=USR3 | invalid signal 'USR3' for --signal",
+        "--frob | unknown or unsupported option --frob"
       })
   void whatWouldChangeTheResultIsRefusedInOneLine(String typed, String message) throws IOException {
     Seen seen = submit(typed);
@@ -87,9 +88,10 @@ class SbatchOptionsTest extends ToolTestBase {
   @Test
   void aFaultInAScriptIsNamedWithItsLine() throws IOException {
     Files.writeString(directory.resolve("job.sh"), "#!/bin/sh\n#SBATCH -c 2\n#SBATCH -N 2\ntrue\n");
-    assertThat(typist.types("sbatch job.sh").err()).startsWith("sbatch: job.sh:3: --nodes=2 asks");
+    assertThat(typist.types("sbatch job.sh").err())
+        .startsWith("sbatch: job.sh:3: --nodes=2 is not supported");
     assertThat(typist.types("mosq submit --script job.sh").err())
-        .startsWith("mosq: job.sh:3: --nodes=2 asks");
+        .startsWith("mosq: job.sh:3: --nodes=2 is not supported");
   }
 
   @Test

@@ -30,7 +30,8 @@ public sealed interface Step<S> {
     /** Checks that there is a state. */
     public Next {
       if (state == null) {
-        throw new IllegalArgumentException("the next state is null; end with Step.done()");
+        throw new IllegalArgumentException(
+            "the next state must not be null; return Step.done() to finish");
       }
     }
   }
@@ -44,7 +45,7 @@ public sealed interface Step<S> {
     /** Checks the range. */
     public Done {
       if (status < 0 || status > 255) {
-        throw new IllegalArgumentException("an exit status is 0 to 255, not " + status);
+        throw new IllegalArgumentException("the exit status must be 0 to 255, not " + status);
       }
     }
   }

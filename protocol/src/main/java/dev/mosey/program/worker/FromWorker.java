@@ -99,7 +99,7 @@ public sealed interface FromWorker {
       while (buffer.remaining() >= Integer.BYTES) {
         int length = buffer.getInt(buffer.position());
         if (length < 1 || length > FRAME_BYTES_MAX) {
-          throw new IOException("a frame of " + length + " bytes");
+          throw new IOException("invalid frame length from the Java worker: " + length + " bytes");
         }
         if (buffer.remaining() < Integer.BYTES + length) {
           break;
@@ -127,7 +127,7 @@ public sealed interface FromWorker {
               request, bytes, Task.text(in), in.readLong(), in.readLong(), in.readLong());
         }
         case 'n' -> new NotPacked(in.readInt(), Task.text(in));
-        default -> throw new IOException("unknown frame " + kind);
+        default -> throw new IOException("unknown frame type " + kind);
       };
     }
   }

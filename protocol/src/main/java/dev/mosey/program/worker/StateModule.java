@@ -39,7 +39,8 @@ final class StateModule extends SimpleModule {
     public void serialize(Object value, JsonGenerator to, SerializerProvider provider)
         throws IOException {
       String type = value.getClass().getName();
-      provider.reportBadDefinition(value.getClass(), "a " + type + " is no data and can't travel");
+      provider.reportBadDefinition(
+          value.getClass(), type + " is not plain data and cannot be checkpointed");
     }
   }
 }

@@ -63,7 +63,7 @@ public final class Stepper<S> implements AutoCloseable {
     try {
       loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, Program.class.getClassLoader());
     } catch (IOException e) {
-      throw new ProgramException(126, "the jar can't be read: " + e.getMessage());
+      throw new ProgramException(126, "cannot read the jar: " + e.getMessage());
     }
     try {
       Program<?> program = instance(loader, className);
@@ -115,10 +115,9 @@ public final class Stepper<S> implements AutoCloseable {
       throw new ProgramException(126, "class " + className + " is not in the jar");
     } catch (NoSuchMethodException | IllegalAccessException | InstantiationException e) {
       throw new ProgramException(
-          126,
-          "class " + className + " must be public with a public constructor without parameters");
+          126, "class " + className + " must be public and have a public no-argument constructor");
     } catch (ReflectiveOperationException | LinkageError e) {
-      throw new ProgramException(126, "class " + className + " can't be loaded: " + reason(e));
+      throw new ProgramException(126, "cannot load class " + className + ": " + reason(e));
     }
   }
 
@@ -130,7 +129,7 @@ public final class Stepper<S> implements AutoCloseable {
   public void start(List<String> arguments) throws Exception {
     state = program.start(arguments, context);
     if (state == null) {
-      throw new ProgramException(1, className + ".start returned null, not a state");
+      throw new ProgramException(1, className + ".start returned null instead of a state");
     }
   }
 
@@ -146,14 +145,22 @@ public final class Stepper<S> implements AutoCloseable {
       String of = in.readUTF();
       if (!format.equals(FORMAT) || !of.equals(className)) {
         throw new ProgramException(
-            126, "the image is " + format + " of " + of + ", not " + FORMAT + " of " + className);
+            126,
+            "the checkpoint has format "
+                + format
+                + " and class "
+                + of
+                + "; expected format "
+                + FORMAT
+                + " and class "
+                + className);
       }
       // What was read before may be large: there need not be room for both.
       state = null;
       state = ownMapper().readValue(image, program.stateType());
     } catch (IOException e) {
       throw new ProgramException(
-          126, "the state of " + className + " can't be read back: " + reason(e));
+          126, "cannot restore the state of " + className + ": " + reason(e));
     }
   }
 
@@ -170,7 +177,8 @@ public final class Stepper<S> implements AutoCloseable {
         yield OptionalInt.empty();
       }
       case Step.Done<S> done -> OptionalInt.of(done.status());
-      case null -> throw new ProgramException(1, className + ".step returned null, not a step");
+      case null ->
+          throw new ProgramException(1, className + ".step returned null instead of a Step");
     };
   }
 
@@ -191,7 +199,7 @@ public final class Stepper<S> implements AutoCloseable {
           .writeValue((OutputStream) out, state);
     } catch (JsonProcessingException e) {
       throw new ProgramException(
-          1, "the state " + state.getClass().getName() + " can't be written: " + reason(e));
+          1, "cannot serialize the state " + state.getClass().getName() + ": " + reason(e));
     }
     out.flush();
   }

@@ -69,7 +69,7 @@ public sealed interface ToWorker {
       case 'A' -> new ReadAhead(in.readUTF());
       case 'P' -> new Pack(in.readInt(), in.readBoolean());
       case 'C' -> new Continue();
-      default -> throw new IOException("unknown frame " + kind);
+      default -> throw new IOException("unknown frame type " + kind);
     };
   }
 }

@@ -248,7 +248,7 @@ public final class Worker {
       Files.deleteIfExists(imagePath(request));
       if (request == 0 && !warned) {
         warned = true;
-        System.err.println("mosey: no checkpoint: " + why);
+        System.err.println("mosey: checkpoint failed: " + why);
       }
       say(new FromWorker.NotPacked(request, why));
       return false;

@@ -109,7 +109,7 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
     long number = from.readLong();
     int count = from.readInt();
     if (count < 0 || count > BYTES_MAX) {
-      throw new IOException("not a stream of an attached program");
+      throw new IOException("invalid frame length in the mosrun stream: " + count);
     }
     if (count == 0) {
       return new AttachFrame(kind, number, NOTHING);

@@ -55,7 +55,7 @@ public sealed interface BooksEvent {
     /** Checks the order. */
     public Run {
       if (from < 0 || to < from) {
-        throw new IllegalArgumentException("not a run: " + from + ".." + to);
+        throw new IllegalArgumentException("invalid task range: " + from + ".." + to);
       }
     }
 

@@ -13,7 +13,7 @@ public record JobId(NodeName home, long number) implements Comparable<JobId> {
   /** Checks that the number is positive. */
   public JobId {
     if (number < 1) {
-      throw new IllegalArgumentException("a job's number begins with 1, was " + number);
+      throw new IllegalArgumentException("a job number must be at least 1, was " + number);
     }
   }
 
@@ -26,7 +26,7 @@ public record JobId(NodeName home, long number) implements Comparable<JobId> {
   public static JobId parse(String text) {
     ProcessId id = ProcessId.parse(text);
     if (id.isElement()) {
-      throw new IllegalArgumentException("'" + text + "' is an element of an array, not a job");
+      throw new IllegalArgumentException("'" + text + "' is an array task, not a job");
     }
     return id.jobId();
   }

@@ -85,7 +85,7 @@ public record NodeAddress(String host, int port) {
   }
 
   private static IllegalArgumentException malformed(String text) {
-    return new IllegalArgumentException("'" + text + "' is not HOST:PORT");
+    return new IllegalArgumentException("invalid address '" + text + "': expected HOST:PORT");
   }
 
   /** A host as it stands in an address: an IPv6 address in its shortest form, without brackets. */

@@ -38,11 +38,13 @@ public record NodeName(@JsonValue String value) implements Comparable<NodeName> 
   public NodeName {
     if (value == null || !SHAPE.matcher(value).matches()) {
       throw new IllegalArgumentException(
-          "'" + value + "' is not a node name: use 1 to 63 of a-z, 0-9, - and _, no dots");
+          "invalid node name '"
+              + value
+              + "': use 1 to 63 characters from a-z, 0-9, - and _ (no dots)");
     }
     if (RESERVED.contains(value)) {
       throw new IllegalArgumentException(
-          "'" + value + "' can't be a node name: the tools use this word");
+          "invalid node name '" + value + "': this word is reserved");
     }
   }
 

@@ -17,7 +17,7 @@ public record ProcessId(NodeName home, long job, int task) implements Comparable
   /** Checks the ranges. */
   public ProcessId {
     if (job < 1 || task < SINGLE) {
-      throw new IllegalArgumentException("not a process: job " + job + ", task " + task);
+      throw new IllegalArgumentException("invalid task ID: job " + job + ", task " + task);
     }
   }
 
@@ -42,7 +42,7 @@ public record ProcessId(NodeName home, long job, int task) implements Comparable
 
   private static IllegalArgumentException malformed(String text) {
     return new IllegalArgumentException(
-        "'" + text + "' is not an id: expected NODE.NUMBER, like alpha.17 or alpha.17.3");
+        "invalid ID '" + text + "': expected NODE.NUMBER, e.g. alpha.17 or alpha.17.3");
   }
 
   /** Whether this is an element of an array. */

@@ -137,7 +137,7 @@ public final class DirectoryImage {
     String text = path.toString();
     // That sign is in place of bytes that are no text, unless it is in the name itself.
     if (text.indexOf('\uFFFD') >= 0 && !isNamed(path, text)) {
-      throw new IOException("the name " + text + " is not in UTF-8");
+      throw new IOException("file name " + text + " is not valid UTF-8");
     }
     return text;
   }
@@ -220,7 +220,7 @@ public final class DirectoryImage {
 
     private void checkCount(int files) throws IOException {
       if (files > bounds.files()) {
-        throw new IOException("it has more than " + bounds.files() + " files");
+        throw new IOException("too many files (the limit is " + bounds.files() + ")");
       }
     }
 
@@ -230,7 +230,7 @@ public final class DirectoryImage {
       if (attributes.isSymbolicLink()) {
         String target = name(Files.readSymbolicLink(path));
         if (leadsOut(name, target)) {
-          throw new IOException("the link " + name + " leads out of it");
+          throw new IOException("symbolic link " + name + " points outside the directory");
         }
         return new Entry('L', path, name, 0, 0, target);
       }
@@ -240,20 +240,21 @@ public final class DirectoryImage {
       if (attributes.isRegularFile()) {
         return new Entry('F', path, name, mode(path), attributes.size(), null);
       }
-      throw new IOException(name + " is neither a file nor a directory nor a link");
+      throw new IOException(name + " is not a regular file, directory or symbolic link");
     }
 
     private void put(Entry entry) throws IOException {
       bytes += entry.size();
       if (bytes > bounds.bytes()) {
-        throw new IOException("it has more than " + bounds.bytes() + " bytes");
+        throw new IOException(
+            "the files are too large (the limit is " + bounds.bytes() + " bytes)");
       }
       entries.put(entry.name(), entry);
       checkCount(entries.size());
     }
 
     private static IOException twice(String name) {
-      return new IOException("two of them would be called " + name);
+      return new IOException("two files would have the same name: " + name);
     }
   }
 
@@ -287,7 +288,7 @@ public final class DirectoryImage {
     Deque<Entry> modes = read(in, directory, bounds, Leaving.NOTHING, made);
     int expected = (int) checked.getChecksum().getValue();
     if (in.readInt() != expected) {
-      throw damaged("its checksum is wrong");
+      throw damaged("checksum mismatch");
     }
     FileTimes.apply(image, made);
     // Last, and children first: a directory without the right to write could not be filled.
@@ -435,7 +436,7 @@ public final class DirectoryImage {
       throws IOException {
     byte[] header = in.readNBytes(HEADER.length);
     if (!Arrays.equals(header, HEADER)) {
-      throw damaged("it does not begin like one");
+      throw damaged("invalid header");
     }
     Set<String> directories = new HashSet<>();
     Deque<Entry> modes = new ArrayDeque<>();
@@ -446,7 +447,7 @@ public final class DirectoryImage {
         return modes;
       }
       if (files >= bounds.files()) {
-        throw new IOException("it has more than " + bounds.files() + " files");
+        throw new IOException("too many files (the limit is " + bounds.files() + ")");
       }
       String name = text(in);
       int mode = in.readUnsignedShort();
@@ -464,7 +465,8 @@ public final class DirectoryImage {
           long size = in.readLong();
           bytesLeft -= size;
           if (size < 0 || bytesLeft < 0) {
-            throw new IOException("it has more than " + bounds.bytes() + " bytes");
+            throw new IOException(
+                "the files are too large (the limit is " + bounds.bytes() + " bytes)");
           }
           if (leaving.leaves(name, size) || path == null) {
             in.skipNBytes(size);
@@ -477,13 +479,13 @@ public final class DirectoryImage {
         case 'L' -> {
           String target = text(in);
           if (target.indexOf('\0') >= 0 || leadsOut(name, target)) {
-            throw damaged("the link " + name + " leads out of it");
+            throw damaged("symbolic link " + name + " points outside the directory");
           }
           if (path != null) {
             Files.createSymbolicLink(path, Path.of(target));
           }
         }
-        default -> throw damaged("an entry is of no known type");
+        default -> throw damaged("unknown entry type");
       }
     }
   }
@@ -492,18 +494,18 @@ public final class DirectoryImage {
   private static Path place(Path directory, String name, Set<String> directories)
       throws IOException {
     if (name.indexOf('\0') >= 0) {
-      throw damaged("a path has a zero byte");
+      throw damaged("a path contains a NUL byte");
     }
     Path relative = Path.of(name);
     boolean plain =
         !relative.isAbsolute() && relative.normalize().toString().equals(name) && !name.isEmpty();
     if (!plain || name.equals("..") || name.startsWith("../")) {
-      throw damaged("a path leads out");
+      throw damaged("a path points outside the directory");
     }
     Path parent = relative.getParent();
     // Only what this image made as a directory: never through one of its links.
     if (parent != null && !directories.contains(parent.toString())) {
-      throw damaged("a path has no directory");
+      throw damaged("the parent directory of a path is missing");
     }
     return directory == null ? null : directory.resolve(relative);
   }
@@ -514,7 +516,7 @@ public final class DirectoryImage {
       for (long left = size; left > 0; ) {
         int count = in.read(chunk, 0, (int) Math.min(left, chunk.length));
         if (count < 0) {
-          throw new EOFException("it is cut off");
+          throw new EOFException("the file archive is truncated");
         }
         out.write(chunk, 0, count);
         left -= count;
@@ -533,7 +535,7 @@ public final class DirectoryImage {
   }
 
   private static IOException damaged(String how) {
-    return new IOException("the image of the directory is damaged: " + how);
+    return new IOException("the file archive is corrupt: " + how);
   }
 
   /** Reads out the entries one after the other. */
@@ -568,7 +570,7 @@ public final class DirectoryImage {
       }
       int count = current.read(into, at, (int) Math.min(length, left));
       if (count < 0) {
-        throw new IOException(name + " became shorter while it was packed");
+        throw new IOException(name + " shrank while it was being archived");
       }
       checksum.update(into, at, count);
       left -= count;

@@ -82,7 +82,7 @@ final class FileTimes {
             && Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)
             && Files.isRegularFile(files.get(first), LinkOption.NOFOLLOW_LINKS);
     if (!isValid) {
-      throw new IOException("the image of the directory is damaged: a hard link has no file");
+      throw new IOException("the file archive is corrupt: the target of a hard link is missing");
     }
     Files.delete(copy);
     try {

@@ -37,7 +37,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     public Range {
       if (first < 0 || last < first || step < 1) {
         throw new IllegalArgumentException(
-            "an array needs 0 <= FIRST <= LAST and STEP >= 1, was "
+            "an array range needs 0 <= FIRST <= LAST and STEP >= 1, but got "
                 + first
                 + "-"
                 + last
@@ -76,9 +76,9 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
       Matcher range = RANGE.matcher(part);
       if (!range.matches()) {
         throw new IllegalArgumentException(
-            "'"
+            "invalid array '"
                 + text
-                + "' is not an array: expected FIRST-LAST[:STEP][%MAX], like 1-100%4 or 1,5,7-9");
+                + "': expected FIRST-LAST[:STEP][%MAX], e.g. 1-100%4 or 1,5,7-9");
       }
       int first = Integer.parseInt(range.group(1));
       typed.add(
@@ -90,7 +90,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     }
     if (m.group(2) != null && Integer.parseInt(m.group(2)) == 0) {
       throw new IllegalArgumentException(
-          "'" + text + "' lets none of its tasks run: %MAX is 1 or more, or left out for no bound");
+          "invalid array '" + text + "': %MAX must be at least 1; omit it for no limit");
     }
     int atOnce = m.group(2) == null ? 0 : Integer.parseInt(m.group(2));
     return new ArraySpec(typed.size() == 1 ? typed : inOrder(typed), atOnce);
@@ -98,7 +98,8 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
 
   private static List<Range> inOrder(List<Range> typed) {
     if (typed.stream().mapToLong(Range::size).sum() > LISTED_MOST) {
-      throw new IllegalArgumentException("a list has at most " + LISTED_MOST + " indices");
+      throw new IllegalArgumentException(
+          "an array list can have at most " + LISTED_MOST + " indices");
     }
     int[] indices =
         typed.stream()

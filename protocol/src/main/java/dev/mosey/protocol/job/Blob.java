@@ -11,7 +11,7 @@ public record Blob(String sha256, long bytes) {
   /** Checks the shape. */
   public Blob {
     if (sha256 == null || !sha256.matches("[0-9a-f]{64}") || bytes < 0) {
-      throw new IllegalArgumentException("not the name of a blob: " + sha256);
+      throw new IllegalArgumentException("invalid blob hash: " + sha256);
     }
   }
 }

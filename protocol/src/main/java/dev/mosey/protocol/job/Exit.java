@@ -94,8 +94,10 @@ public record Exit(Integer code, Integer signal, String why, Integer endedWithIt
   /** Returns the note for a program that left this many child processes running. */
   public static String wereEndedWithIt(int programs) {
     return programs == 1
-        ? "a program that it had started was ended with it; `wait` keeps it"
-        : programs + " programs that it had started were ended with it; `wait` keeps them";
+        ? "1 background process was killed when the task exited; use 'wait' to let it finish"
+        : programs
+            + " background processes were killed when the task exited; use 'wait' to let them"
+            + " finish";
   }
 
   /** Returns the status that a shell would report: the exit code, or 128 plus the signal. */

@@ -73,7 +73,7 @@ public final class Json {
     try {
       return MAPPER.writeValueAsBytes(value);
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("can't be written as JSON: " + value.getClass(), e);
+      throw new IllegalArgumentException("cannot serialize to JSON: " + value.getClass(), e);
     }
   }
 
@@ -104,7 +104,7 @@ public final class Json {
       }
       return value;
     } catch (UnrecognizedPropertyException e) {
-      throw new IllegalArgumentException("there is no field " + path(e) + where(e), e);
+      throw new IllegalArgumentException("unknown field " + path(e) + where(e), e);
     } catch (JsonMappingException e) {
       String field = path(e).isEmpty() ? "the JSON value" : path(e);
       String own = own(e);
@@ -118,7 +118,7 @@ public final class Json {
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(unreadable(e), e);
     } catch (java.io.IOException e) {
-      throw new IllegalArgumentException("not readable: " + e.getMessage(), e);
+      throw new IllegalArgumentException("cannot read JSON: " + e.getMessage(), e);
     }
   }
 
@@ -151,7 +151,7 @@ public final class Json {
   private static String expected(JsonMappingException e) {
     String said = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
     if (said.startsWith("Trailing token")) {
-      return "has something behind it";
+      return "is followed by extra data";
     }
     if (said.startsWith("Cannot map `null`")) {
       return "must not be absent or null";
@@ -161,7 +161,7 @@ public final class Json {
       return "has the wrong type";
     }
     if (type == String.class) {
-      return "must be a text";
+      return "must be a string";
     }
     if (type == Boolean.class || type == boolean.class) {
       return "must be true or false";
@@ -170,7 +170,7 @@ public final class Json {
       return "must be a number";
     }
     if (type.isPrimitive() || Number.class.isAssignableFrom(type)) {
-      return "must be a whole number";
+      return "must be an integer";
     }
     return Collection.class.isAssignableFrom(type) ? "must be a list" : "must be an object";
   }
@@ -183,14 +183,14 @@ public final class Json {
     }
     String what =
         switch (e) {
-          case JsonEOFException end -> ": it ends too soon";
+          case JsonEOFException end -> ": unexpected end of input";
           case StreamConstraintsException much ->
-              said.contains("nesting") ? ": it is nested too deeply" : ": a part of it is too long";
+              said.contains("nesting") ? ": nested too deeply" : ": a name or value is too long";
           case JsonProcessingException other ->
               said.startsWith("Duplicate field ")
-                  ? ": the field " + said.substring("Duplicate field ".length()) + " is there twice"
+                  ? ": duplicate field " + said.substring("Duplicate field ".length())
                   : "";
         };
-    return "not valid JSON" + what + where(e);
+    return "invalid JSON" + what + where(e);
   }
 }

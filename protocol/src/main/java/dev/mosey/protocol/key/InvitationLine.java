@@ -32,7 +32,7 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
   public InvitationLine {
     seeds = List.copyOf(seeds);
     if (seeds.size() > SEEDS_MOST) {
-      throw new IllegalArgumentException("an invitation has at most " + SEEDS_MOST + " seeds");
+      throw new IllegalArgumentException("an invitation can have at most " + SEEDS_MOST + " seeds");
     }
   }
 
@@ -65,7 +65,9 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
     String line = pasted.replaceAll("\\s", "");
     if (!line.startsWith(PREFIX)) {
       throw new IllegalArgumentException(
-          "this is not an invitation: it begins with " + PREFIX + "; moskey invite prints one");
+          "invalid invitation: expected a line that starts with "
+              + PREFIX
+              + "; run 'moskey invite' to get one");
     }
     byte[] whole;
     try {
@@ -99,7 +101,7 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
 
   private static IllegalArgumentException incomplete(Exception cause) {
     return new IllegalArgumentException(
-        "this invitation is not complete: paste the whole line that moskey invite printed", cause);
+        "the invitation is incomplete; paste the whole line that 'moskey invite' printed", cause);
   }
 
   private static void put(DataOutputStream out, byte[] bytes) throws IOException {

@@ -63,7 +63,7 @@ public record KeyDirectory(Path path) {
       return Optional.empty();
     } catch (IllegalArgumentException damaged) {
       throw new IOException(
-          "the cluster's key in " + path + " is not usable: " + damaged.getMessage(), damaged);
+          "the cluster key in " + path + " is unusable: " + damaged.getMessage(), damaged);
     }
   }
 
@@ -115,9 +115,9 @@ public record KeyDirectory(Path path) {
         }
         if (Files.exists(path.resolve(PEM)) || Files.exists(path.resolve(TOKEN))) {
           throw new IOException(
-              "the cluster's key in "
+              "the cluster key in "
                   + path
-                  + " is not complete: "
+                  + " is incomplete: "
                   + PEM
                   + " or "
                   + TOKEN

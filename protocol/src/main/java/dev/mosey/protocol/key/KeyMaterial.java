@@ -60,7 +60,7 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
     try {
       return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(privateKey));
     } catch (GeneralSecurityException malformed) {
-      throw new IllegalArgumentException("the private key is damaged", malformed);
+      throw new IllegalArgumentException("the private key is corrupt", malformed);
     }
   }
 
@@ -75,7 +75,7 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
           CertificateFactory.getInstance("X.509")
               .generateCertificate(new ByteArrayInputStream(certificate));
     } catch (GeneralSecurityException malformed) {
-      throw new IllegalArgumentException("the certificate is damaged", malformed);
+      throw new IllegalArgumentException("the certificate is corrupt", malformed);
     }
   }
 
@@ -119,7 +119,8 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
                 "-----BEGIN " + name + "-----(.*?)-----END " + name + "-----", Pattern.DOTALL)
             .matcher(pem);
     if (!block.find()) {
-      throw new IllegalArgumentException("has no " + name.toLowerCase(java.util.Locale.ROOT));
+      throw new IllegalArgumentException(
+          "the PEM file contains no " + name.toLowerCase(java.util.Locale.ROOT));
     }
     return Base64.getMimeDecoder().decode(block.group(1));
   }

@@ -12,9 +12,9 @@ public final class FileTrouble {
   /** The cause, for a message to people. */
   public static String why(IOException failed) {
     return switch (failed) {
-      case FileAlreadyExistsException inTheWay -> inTheWay.getFile() + " is no directory";
+      case FileAlreadyExistsException inTheWay -> inTheWay.getFile() + " is not a directory";
       case AccessDeniedException denied -> "permission denied for " + denied.getFile();
-      case NoSuchFileException none -> "there is no " + none.getFile();
+      case NoSuchFileException none -> "no such file or directory: " + none.getFile();
       case IOException other -> other.getMessage();
     };
   }

@@ -52,12 +52,12 @@ public final class ProgressPattern {
       pattern = Pattern.compile(KNOWN.getOrDefault(text, text));
     } catch (PatternSyntaxException malformed) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no regular expression: " + malformed.getDescription(), malformed);
+          "invalid regular expression '" + text + "': " + malformed.getDescription(), malformed);
     }
     int groups = pattern.matcher("").groupCount();
     if (groups < 1 || groups > 2) {
       throw new IllegalArgumentException(
-          "'" + text + "' needs one group for the per cent, or two for what is done and for all");
+          "'" + text + "' needs one capture group (percentage) or two (done and total)");
     }
     return new ProgressPattern(pattern, groups == 2, text.equals("ffmpeg"));
   }
@@ -113,7 +113,7 @@ public final class ProgressPattern {
     @Override
     public char charAt(int index) {
       if (left[0]-- == 0) {
-        throw new IllegalStateException("the expression of --progress takes too long");
+        throw new IllegalStateException("the --progress pattern takes too long to match");
       }
       return text.charAt(index);
     }

@@ -56,7 +56,7 @@ public final class SavedText {
     }
     int zero = indexOf(text, (byte) 0, end);
     if (zero < end) {
-      throw new NotText(lineAt(text, zero), "there is a zero byte, which no text has", null);
+      throw new NotText(lineAt(text, zero), "not a text file: found a NUL byte", null);
     }
     return withLineEndsOfUnix(text, end);
   }
@@ -86,8 +86,10 @@ public final class SavedText {
     if (text == null) {
       throw new NotText(
           0,
-          "it begins as text in " + encoding.name().replaceFirst("[BL]E$", "") + " and is damaged",
-          "save it again, in UTF-8");
+          "the file has a "
+              + encoding.name().replaceFirst("[BL]E$", "")
+              + " byte order mark but contains invalid characters",
+          "save the file again as UTF-8");
     }
     return text.getBytes(StandardCharsets.UTF_8);
   }
@@ -165,11 +167,14 @@ public final class SavedText {
         String shown = new String(bytes, StandardCharsets.UTF_8).strip();
         throw new NotText(
             line,
-            "'" + (shown.length() > 60 ? shown.substring(0, 60) + "..." : shown) + "' is not UTF-8",
-            "if it was saved on an older Windows: iconv -f WINDOWS-1252 -t UTF-8 FILE");
+            "'"
+                + (shown.length() > 60 ? shown.substring(0, 60) + "..." : shown)
+                + "' is not valid UTF-8",
+            "if the file comes from an older Windows, convert it with 'iconv -f WINDOWS-1252 -t"
+                + " UTF-8 FILE'");
       }
     }
-    throw new IllegalStateException("no line is wrong, and the whole is");
+    throw new IllegalStateException("the text is not valid UTF-8, but no invalid line was found");
   }
 
   /** Where only carriage returns end lines, they do; else one within a line belongs to it. */

@@ -58,6 +58,6 @@ public sealed interface WireMessage
         return type.name();
       }
     }
-    throw new IllegalStateException("a message without a name: " + message.getClass());
+    throw new IllegalStateException("message type has no wire name: " + message.getClass());
   }
 }

@@ -51,6 +51,6 @@ final class NodeAddressTest {
   void whatIsNoAddressIsRefused(String typed) {
     assertThatThrownBy(() -> NodeAddress.parse(typed))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("'" + typed + "' is not HOST:PORT");
+        .hasMessage("invalid address '" + typed + "': expected HOST:PORT");
   }
 }

@@ -134,21 +134,22 @@ class DirectoryImageTest {
   @Test
   void refusesALinkThatLeadsOut() throws IOException {
     Files.createSymbolicLink(from.resolve("out"), Path.of("../../secret"));
-    assertThatThrownBy(this::pack).hasMessage("the link out leads out of it");
+    assertThatThrownBy(this::pack).hasMessage("symbolic link out points outside the directory");
     Files.delete(from.resolve("out"));
     Files.createSymbolicLink(from.resolve("out"), Path.of("/etc/passwd"));
-    assertThatThrownBy(this::pack).hasMessage("the link out leads out of it");
+    assertThatThrownBy(this::pack).hasMessage("symbolic link out points outside the directory");
   }
 
   @Test
   void refusesWhatIsBeyondTheBounds() throws IOException {
     Files.write(from.resolve("large"), new byte[(1 << 20) + 1]);
-    assertThatThrownBy(this::pack).hasMessage("it has more than 1048576 bytes");
+    assertThatThrownBy(this::pack)
+        .hasMessage("the files are too large (the limit is 1048576 bytes)");
     Files.delete(from.resolve("large"));
     for (int file = 0; file < 101; file++) {
       Files.createFile(from.resolve("file" + file));
     }
-    assertThatThrownBy(this::pack).hasMessage("it has more than 100 files");
+    assertThatThrownBy(this::pack).hasMessage("too many files (the limit is 100)");
   }
 
   @Test
@@ -176,7 +177,7 @@ class DirectoryImageTest {
       assertThatThrownBy(() -> unpack(forged(path, null))).as(path).isInstanceOf(IOException.class);
     }
     assertThatThrownBy(() -> unpack(forged("link", "..")))
-        .hasMessageContaining("the link link leads out");
+        .hasMessageContaining("symbolic link link points outside");
     assertThat(Files.exists(temporary.resolve("evil"), LinkOption.NOFOLLOW_LINKS)).isFalse();
   }
 
@@ -207,9 +208,10 @@ class DirectoryImageTest {
   void twoFilesOfOneNameAreRefused() throws IOException {
     fill();
     Map<String, Path> both = Map.of("", from, "a/run", from.resolve("nothing"));
-    assertThatThrownBy(() -> pack(both)).hasMessage("two of them would be called a/run");
+    assertThatThrownBy(() -> pack(both)).hasMessage("two files would have the same name: a/run");
     Map<String, Path> through = Map.of("", from, "nothing/in", from.resolve("a/run"));
-    assertThatThrownBy(() -> pack(through)).hasMessageStartingWith("two of them would be called");
+    assertThatThrownBy(() -> pack(through))
+        .hasMessageStartingWith("two files would have the same name");
   }
 
   @Test
@@ -219,10 +221,10 @@ class DirectoryImageTest {
     DirectoryImage.check(new ByteArrayInputStream(image), BOUNDS);
     DirectoryImage.Bounds few = new DirectoryImage.Bounds(3, 1 << 20);
     assertThatThrownBy(() -> DirectoryImage.check(new ByteArrayInputStream(image), few))
-        .hasMessage("it has more than 3 files");
+        .hasMessage("too many files (the limit is 3)");
     assertThatThrownBy(
             () -> DirectoryImage.check(new ByteArrayInputStream(forged("../evil", null)), BOUNDS))
-        .hasMessageContaining("leads out");
+        .hasMessageContaining("points outside the directory");
     assertThat(to).isEmptyDirectory();
   }
 
@@ -244,7 +246,7 @@ class DirectoryImageTest {
     image[image.length - 1] ^= 1;
     Files.delete(to.resolve("nothing"));
     assertThatThrownBy(() -> DirectoryImage.unpackOver(new ByteArrayInputStream(image), to, "1"))
-        .hasMessageContaining("its checksum is wrong");
+        .hasMessageContaining("checksum mismatch");
     assertThat(to.resolve("nothing")).doesNotExist();
     assertThat(to.resolve(".1.part")).doesNotExist();
   }

@@ -56,11 +56,11 @@ final class InvitationLineTest {
       String cut = line.substring(0, at);
       String flipped =
           line.substring(0, at) + (line.charAt(at) == 'A' ? 'B' : 'A') + line.substring(at + 1);
-      assertThatThrownBy(() -> InvitationLine.parse(cut)).hasMessageContaining("not complete");
-      assertThatThrownBy(() -> InvitationLine.parse(flipped)).hasMessageContaining("not complete");
+      assertThatThrownBy(() -> InvitationLine.parse(cut)).hasMessageContaining("incomplete");
+      assertThatThrownBy(() -> InvitationLine.parse(flipped)).hasMessageContaining("incomplete");
     }
     assertThatThrownBy(() -> InvitationLine.parse("hello"))
-        .hasMessageStartingWith("this is not an invitation");
+        .hasMessageStartingWith("invalid invitation");
   }
 
   @Test
@@ -114,11 +114,14 @@ final class InvitationLineTest {
     Files.writeString(directory.resolve("cluster.pem"), "nothing");
     assertThatThrownBy(() -> keys.readOrMake(() -> KEY))
         .isInstanceOf(IOException.class)
-        .hasMessage("the cluster's key in " + directory + " is not usable: has no private key");
+        .hasMessage(
+            "the cluster key in "
+                + directory
+                + " is unusable: the PEM file contains no private key");
     Files.delete(directory.resolve("cluster.pem"));
     assertThatThrownBy(() -> keys.readOrMake(() -> KEY))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("is not complete");
+        .hasMessageContaining("is incomplete");
   }
 
   @Test

@@ -20,11 +20,12 @@ class FileTroubleTest {
     assertThatThrownBy(() -> Files.createDirectories(file))
         .isInstanceOfSatisfying(
             IOException.class,
-            failed -> assertThat(FileTrouble.why(failed)).isEqualTo(file + " is no directory"));
+            failed -> assertThat(FileTrouble.why(failed)).isEqualTo(file + " is not a directory"));
     assertThatThrownBy(() -> Files.readString(directory.resolve("b")))
         .isInstanceOfSatisfying(
             IOException.class,
-            failed -> assertThat(FileTrouble.why(failed)).startsWith("there is no /"));
+            failed ->
+                assertThat(FileTrouble.why(failed)).startsWith("no such file or directory: /"));
     assertThat(FileTrouble.why(new AccessDeniedException("/a")))
         .isEqualTo("permission denied for /a");
   }

@@ -64,9 +64,9 @@ class SavedTextTest {
             NotText.class,
             e -> {
               assertThat(e.what("names.txt"))
-                  .isEqualTo("names.txt:3: 'caf\ufffd.txt' is not UTF-8");
+                  .isEqualTo("names.txt:3: 'caf\ufffd.txt' is not valid UTF-8");
               assertThat(e.hint("names.txt", null))
-                  .endsWith("iconv -f WINDOWS-1252 -t UTF-8 names.txt");
+                  .endsWith("iconv -f WINDOWS-1252 -t UTF-8 names.txt'");
             });
   }
 

@@ -59,9 +59,9 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
    * @param reason why
    * @param best the node that came nearest, or null
    * @param figures what decided, by name
-   * @param detail more of the reason, in words; or null
+   * @param text replaces the general sentence of the reason with a more specific one; or null
    */
-  public record Stay(StayReason reason, NodeName best, Map<String, Double> figures, String detail) {
+  public record Stay(StayReason reason, NodeName best, Map<String, Double> figures, String text) {
     /** Of which the reason says all. */
     public Stay(StayReason reason, NodeName best, Map<String, Double> figures) {
       this(reason, best, figures, null);
@@ -69,7 +69,7 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
 
     /** The reason as a sentence. */
     public String sentence() {
-      return detail == null ? reason.sentence() : reason.sentence() + ": " + detail;
+      return text == null ? reason.sentence() : text;
     }
 
     /** Without figures. */

@@ -68,7 +68,7 @@ public interface BalancePolicy {
       case "static" -> new StaticPolicy(PlacingOrder.PRICE);
       case "random" -> new StaticPolicy(PlacingOrder.CHANCE);
       case "round-robin" -> new StaticPolicy(PlacingOrder.TURN);
-      default -> throw new IllegalArgumentException("no class for the policy " + name);
+      default -> throw new IllegalArgumentException("unknown balancing policy: " + name);
     };
   }
 }

@@ -123,6 +123,9 @@ final class BalanceRound {
       StayReason reason = mustStay(candidate);
       if (reason == null) {
         movable.add(candidate);
+      } else if (reason == StayReason.RESIDENT_TOO_SHORT) {
+        String text = "arrived less than " + tunes.text(Tune.RESIDENCY) + " s ago (residency)";
+        stays.put(candidate.id(), new Stay(reason, null, Map.of(), text));
       } else {
         stays.put(candidate.id(), Stay.because(reason));
       }

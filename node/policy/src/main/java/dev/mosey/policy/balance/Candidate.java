@@ -107,8 +107,9 @@ public record Candidate(
     }
     String why =
         allowed.stream().limit(NAMED_MOST).map(needs::obstacle).collect(Collectors.joining(", "));
-    String more = allowed.size() > NAMED_MOST ? " and so on" : "";
-    return new Stay(StayReason.OTHER_MACHINES, null, Map.of(), why + more);
+    String more = allowed.size() > NAMED_MOST ? ", and more" : "";
+    StayReason reason = StayReason.OTHER_MACHINES;
+    return new Stay(reason, null, Map.of(), reason.sentence() + ": " + why + more);
   }
 
   /** Resident memory in MiB. */

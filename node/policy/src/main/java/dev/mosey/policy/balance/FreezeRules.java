@@ -30,8 +30,7 @@ public record FreezeRules(
    */
   public FreezeRules {
     if (aboveLoad > 0 && !(belowLoad < aboveLoad)) {
-      throw new IllegalArgumentException(
-          "the load below which work is taken must be lower than the one above which it is frozen");
+      throw new IllegalArgumentException("freeze.below-load must be lower than freeze.above-load");
     }
   }
 

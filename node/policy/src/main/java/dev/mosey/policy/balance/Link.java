@@ -26,7 +26,8 @@ public record Link(
         && writeBytesPerSecond > 0
         && carryBytesPerSecond > 0
         && readBytesPerSecond > 0)) {
-      throw new IllegalArgumentException("not what a link can be: " + roundTripSeconds);
+      throw new IllegalArgumentException(
+          "invalid link measurement; round-trip time in seconds: " + roundTripSeconds);
     }
   }
 

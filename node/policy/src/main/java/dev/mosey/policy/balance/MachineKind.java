@@ -183,10 +183,10 @@ public record MachineKind(long features, String library, String build, int criu,
   public String obstacle(String node, MachineKind there) {
     long missing = features & ~there.features;
     if (missing != 0) {
-      return node + "'s processor lacks " + names(missing);
+      return node + "'s CPU lacks " + names(missing);
     }
     if (!library.isEmpty() && !library.equals(there.library)) {
-      return node + " has another C library (" + there.library + ")";
+      return node + " has a different C library (" + there.library + ")";
     }
     if (there.criu > 0 && there.criu < criu) {
       return node + " has an older CRIU (" + there.criu / MAJOR + "." + there.criu % MAJOR + ")";
@@ -200,7 +200,7 @@ public record MachineKind(long features, String library, String build, int criu,
     // The restore compares the very libraries that the job uses. An image of the first release does
     // not name its C library, so only an equal build proves that one.
     boolean fits = !library.isEmpty() || build.equals(there.build);
-    return fits ? null : node + " has other builds of the libraries";
+    return fits ? null : node + " has different builds of the system libraries";
   }
 
   /**

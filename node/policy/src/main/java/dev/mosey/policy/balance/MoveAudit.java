@@ -77,17 +77,17 @@ public record MoveAudit(
     if (caution > 1) {
       return String.format(
           Locale.ROOT,
-          "moves have not paid lately (%.1f s gained of %.1f s predicted): they must gain %.0f"
-              + " times as much as usual",
+          "recent migrations saved less than predicted (%.1f s of %.1f s on average), so the"
+              + " required gain is %.0f times the usual one",
           realisedSeconds,
           predictedSeconds,
           caution);
     }
     return judged == 0
-        ? "no move has been judged yet"
+        ? "no migration has been evaluated yet"
         : String.format(
             Locale.ROOT,
-            "moves pay: %.1f s gained of %.1f s predicted",
+            "migrations saved %.1f s on average (%.1f s predicted)",
             realisedSeconds,
             predictedSeconds);
   }

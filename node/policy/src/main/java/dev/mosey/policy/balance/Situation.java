@@ -30,7 +30,7 @@ public record Situation(
     peers = List.copyOf(peers);
     candidates = List.copyOf(candidates);
     if (!(caution >= 1)) {
-      throw new IllegalArgumentException("caution is 1 or more, was " + caution);
+      throw new IllegalArgumentException("caution must be at least 1, was " + caution);
     }
   }
 

@@ -94,7 +94,7 @@ public final class DirectoryRules {
 
   /** Words the reason why a node cannot mount a job's exports. */
   public static String cannotMount(DirectoryOrigin origin, String reason) {
-    return "it cannot mount the files of " + origin.node() + ": " + reason;
+    return "cannot mount the files of " + origin.node() + ": " + reason;
   }
 
   /**
@@ -109,11 +109,11 @@ public final class DirectoryRules {
     String path = origin.path();
     return switch (verdict) {
       case SAME -> null;
-      case DIFFERENT -> "its " + path + " is not the same directory as on " + origin.node();
-      case MISSING -> "it has no directory " + path;
-      case READ_ONLY -> "it cannot prove that it shares the read-only directory " + path;
-      case OLD_VERSION -> "it runs an older Mosey, which cannot prove that it shares " + path;
-      case UNKNOWN -> "it could not check with " + origin.node() + " whether it shares " + path;
+      case DIFFERENT -> "directory " + path + " is not shared with " + origin.node();
+      case MISSING -> "directory " + path + " does not exist on this node";
+      case READ_ONLY -> "cannot verify that the read-only directory " + path + " is shared";
+      case OLD_VERSION -> "runs an older Mosey, which cannot verify that " + path + " is shared";
+      case UNKNOWN -> "could not check whether " + path + " is shared with " + origin.node();
     };
   }
 
@@ -150,8 +150,8 @@ public final class DirectoryRules {
             + notShared(origin.path(), lost)
             + "; to use other nodes, export the directory with "
             + filesOption(spec, ".")
-            + ", send the files with mosq"
-            + " submit --in and --out, or use each node's own files with "
+            + ", send the files with --in and --out of 'mosq submit', or use each node's own files"
+            + " with "
             + filesOption(spec, "local"));
   }
 
@@ -181,7 +181,7 @@ public final class DirectoryRules {
       warnings.add(
           notShared(path, different)
               + ", so the job uses the files that it finds there"
-              + (mayChangeNodes ? ", and continues among other files if it migrates; " : "; ")
+              + (mayChangeNodes ? ", and sees different files after a migration; " : "; ")
               + filesOption(spec, "local")
               + " turns this warning off");
     }

@@ -73,10 +73,11 @@ public final class ExportRules {
    */
   public static String obstacle(Exports exports, Ability host, int protocol, boolean isPartner) {
     if (host == null || host.protocol() != protocol) {
-      return "it runs another version of Mosey; upgrade both nodes";
+      return "the node runs a different version of Mosey; upgrade both nodes";
     }
     if (isPartner && !exports.toPartners()) {
-      return "it belongs to a partner cluster; mosd.files.export-to-partners = on allows that";
+      return "the node is in a partner cluster; set mosd.files.export-to-partners = on to allow"
+                 + " this";
     }
     if (host.obstacle() != null) {
       return host.obstacle();
@@ -84,10 +85,12 @@ public final class ExportRules {
     Exports.Platform needed = exports.platform();
     Exports.Platform offered = host.platform();
     if (!needed.architecture().equals(offered.architecture())) {
-      return "its CPU is " + offered.architecture() + ", not " + needed.architecture();
+      return "the node's CPU is " + offered.architecture() + ", not " + needed.architecture();
     }
     if (needed.glibc() != null && isOlder(offered.glibc(), needed.glibc())) {
-      return "its C library is older than glibc " + needed.glibc() + "; upgrade its distribution";
+      return "the node's C library is older than glibc "
+          + needed.glibc()
+          + "; upgrade its distribution";
     }
     return null;
   }

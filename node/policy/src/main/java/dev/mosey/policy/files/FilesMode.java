@@ -20,7 +20,8 @@ public enum FilesMode {
       case "shared" -> SHARED;
       case "local" -> LOCAL;
       default ->
-          throw new IllegalArgumentException("use export, shared or local, not '" + word + "'");
+          throw new IllegalArgumentException(
+              "invalid files mode '" + word + "': expected export, shared or local");
     };
   }
 }

@@ -50,8 +50,8 @@ final class FreezeOrders {
       String id = books.home() + "." + number;
       return Decision.refused(
           "not-running",
-          "nothing of " + id + " is running",
-          "mosq hold " + id + " keeps what waits from starting");
+          id + " has no running tasks",
+          "run 'mosq hold " + id + "' to keep pending tasks from starting");
     }
     if (running.isEmpty()) {
       return Decision.done(already, List.of());
@@ -79,9 +79,9 @@ final class FreezeOrders {
     if (frozen.isEmpty()) {
       return Decision.refused(
           "not-frozen",
-          "nothing of " + books.home() + "." + number + " is frozen",
-          "mosq listall --state frozen shows what is; what stands still for the owner of a node"
-              + " goes on by itself");
+          books.home() + "." + number + " has no frozen tasks",
+          "run 'mosq listall --state frozen' to see frozen jobs; tasks suspended for a node's owner"
+              + " resume automatically");
     }
     return Decision.done(
         frozen.size(), List.of(new BooksEvent.Released(number, now.epochMillis(), frozen.runs())));
@@ -97,15 +97,20 @@ final class FreezeOrders {
     if (!job.spec().move().saves()) {
       return Decision.refused(
           "cant-save",
-          books.home() + "." + save.job() + " can't be checkpointed",
-          "a program that saves itself is submitted with --move checkpoint");
+          "cannot checkpoint "
+              + books.home()
+              + "."
+              + save.job()
+              + ": its --move mode has no checkpoints",
+          "submit the job with '--move live', or with '--move checkpoint' if the program saves its"
+              + " own state");
     }
     int count = HomeCommands.placed(job, save.tasks()).size();
     return count == 0
         ? Decision.refused(
             "not-running",
-            "nothing of " + books.home() + "." + save.job() + " is running",
-            "mosps shows what is")
+            books.home() + "." + save.job() + " has no running tasks",
+            "run 'mosps' to see running tasks")
         : Decision.done(count, List.of());
   }
 

@@ -145,8 +145,7 @@ final class HomeCommands {
       return ended(number);
     }
     if (event.of(job) instanceof BooksEvent.Ordered o && (o.priority() < 0)) {
-      return Decision.refused(
-          "bad-request", "a priority of " + o.priority() + " is not possible", "use 0 or more");
+      return Decision.refused("bad-request", "invalid priority: " + o.priority(), "use 0 or more");
     }
     return Decision.done(job.size(), List.of(event.of(job)));
   }
@@ -270,8 +269,8 @@ final class HomeCommands {
     if (job.spec().attached() != null) {
       return Decision.refused(
           "not-attached",
-          "the mosrun of " + books.home() + "." + job.number() + " has ended with it",
-          "type its command again");
+          "cannot retry " + books.home() + "." + job.number() + ": the job was started by mosrun",
+          "run the mosrun command again");
     }
     Predicate<Outcome> wanted =
         outcome -> !retry.failedOnly() || outcome == Outcome.FAILED || outcome == Outcome.LOST;
@@ -298,7 +297,7 @@ final class HomeCommands {
       return Decision.refused(
           "too-many",
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
-          "wait until some have ended");
+          "wait until some tasks have finished");
     }
     return Decision.done(
         again.size(),
@@ -315,7 +314,7 @@ final class HomeCommands {
     int count = placed(job, tasks).size();
     if (count == 0) {
       return Decision.refused(
-          "not-running", "nothing of " + books.home() + "." + number + " is running", null);
+          "not-running", books.home() + "." + number + " has no running tasks", null);
     }
     return Decision.done(count, List.of());
   }
@@ -473,8 +472,8 @@ final class HomeCommands {
     boolean was = number > 0 && number < books.nextJob() && !books.fromBackup().skipped(number);
     return Decision.refused(
         was ? "ended" : "not-found",
-        was ? id + " ended long ago" : "there is no job " + id,
-        was ? "submit it again" : "mosq listall shows what there is");
+        was ? id + " has finished and is no longer in the queue" : "no such job: " + id,
+        was ? "submit the job again" : "run 'mosq listall' to see job IDs");
   }
 
   private Decision ended(long number) {
@@ -482,6 +481,6 @@ final class HomeCommands {
   }
 
   static Decision ended(Books books, long number) {
-    return Decision.refused("ended", books.home() + "." + number + " has ended", null);
+    return Decision.refused("ended", books.home() + "." + number + " has already finished", null);
   }
 }

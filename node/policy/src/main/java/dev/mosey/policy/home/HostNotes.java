@@ -52,7 +52,7 @@ final class HostNotes {
     }
     for (TaskKey task : books.placedAt(node)) {
       if (links.isGivenUp(books, task, now)) {
-        String why = "it did not take " + books.processOf(task);
+        String why = "the node did not acknowledge " + books.processOf(task);
         long until = now.bootMillis() + books.limits().retry().elsewhereMillis();
         links.refused(task.job(), node, new HomeLinks.Refusal(RefusalCode.UNKNOWN, why, until));
       }
@@ -140,7 +140,7 @@ final class HostNotes {
     if (Verdict.of(exit) == Verdict.GOOD || !links.trust().isAtOnce(ran)) {
       links.trust().wentWell(node, task, now.bootMillis());
     } else {
-      String why = books.processOf(task) + " ended with status " + exit.shellStatus();
+      String why = books.processOf(task) + " exited with status " + exit.shellStatus();
       links.trust().failed(node, task, why, now.bootMillis());
     }
   }

@@ -190,8 +190,8 @@ public final class HostTrust {
       if (count >= rules.after()) {
         track.excluded =
             count
-                + " tasks in a row failed there at once that nothing else speaks against, the last:"
-                + " "
+                + " tasks in a row failed immediately on this node, while other nodes work; last"
+                + " failure: "
                 + track.failures.getLast().why();
         pause(track, nowMillis);
       }
@@ -244,10 +244,11 @@ public final class HostTrust {
     } else {
       strangers.put(
           node,
-          "it obeys earlier job records of "
+          "this node is still bound to earlier job records of "
               + home
-              + "; if those are gone for good: mosctl forget "
-              + home);
+              + "; if those are permanently lost, run 'mosctl forget "
+              + home
+              + "'");
     }
   }
 

@@ -77,8 +77,8 @@ final class LeaseExpiry {
     if (node.equals(books.openedBy().node())) {
       return Decision.refused(
           "bad-request",
-          node + " is the node of these job records: what runs here is known",
-          "cancel what should not run");
+          "cannot forget " + node + ": that node holds these job records",
+          "run 'mosq cancel' to stop jobs that should not run");
     }
     ReportReader reader = new ReportReader(books, links, now);
     for (TaskKey task : books.placedAt(node)) {

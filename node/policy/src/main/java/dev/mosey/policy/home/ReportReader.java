@@ -147,13 +147,13 @@ final class ReportReader {
   private String obstacle(TaskState element, HostId target) {
     HostLink link = links.host(target.node());
     if (element.cancelled()) {
-      return "it is cancelled";
+      return "the task was cancelled";
     }
     if (FreezeOrders.isWished(element)) {
-      return "it is to be frozen";
+      return "the task is being frozen";
     }
     if (target.node().equals(element.host().node())) {
-      return "it is there already";
+      return "the task is already on that node";
     }
     return link != null && link.host().session() > target.session()
         ? target.node() + " was restarted"

@@ -28,8 +28,8 @@ final class SubmitAdmission {
       if (taken != null && !taken.spec().asksTheSameAs(submit.spec())) {
         return Decision.refused(
             "key-used",
-            "this key was used for another request, which became " + known,
-            "give each job a key of its own");
+            "this idempotency key was already used for a different job: " + known,
+            "use a different --key for each job");
       }
       return new Decision(List.of(), new BooksReply.Accepted(known, true));
     }
@@ -55,31 +55,40 @@ final class SubmitAdmission {
             .mapToLong(part -> part.getBytes(StandardCharsets.UTF_8).length + 1)
             .sum();
     if (spec.kind() == null || spec.kind() == Kind.UNKNOWN) {
-      return Decision.refused("bad-request", "this kind of job is not known here", null);
+      return Decision.refused("bad-request", "this node does not support this kind of job", null);
     }
     if (spec.user() == null || spec.user().isEmpty()) {
-      return Decision.refused("bad-request", "a job needs a user", null);
+      return Decision.refused("bad-request", "the job has no user", null);
     }
     if (spec.priority() < 0) {
-      return Decision.refused("bad-request", "a priority below 0 is not possible", "use 0 or more");
+      return Decision.refused(
+          "bad-request", "invalid priority: " + spec.priority(), "use 0 or more");
     }
     if (spec.tasks() > limits.arrayMax()) {
       return Decision.refused(
           "too-large",
-          "an array of " + spec.tasks() + " tasks is more than the " + limits.arrayMax(),
-          "cut it into several arrays");
+          "array too large: " + spec.tasks() + " tasks (the limit is " + limits.arrayMax() + ")",
+          "split the job into several arrays");
     }
     if (commandBytes > limits.commandBytesMax()) {
       return Decision.refused(
           "too-large",
-          "the command is " + commandBytes + " bytes long, more than " + limits.commandBytesMax(),
-          "put it into a script, or its input into a file");
+          "command too long: "
+              + commandBytes
+              + " bytes (the limit is "
+              + limits.commandBytesMax()
+              + ")",
+          "put the command into a script, or its input into a file");
     }
     if (spec.after().size() > limits.dependenciesMax()) {
       return Decision.refused(
           "too-large",
-          spec.after().size() + " dependencies are more than the " + limits.dependenciesMax(),
-          "let one job in between wait for them");
+          "too many dependencies: "
+              + spec.after().size()
+              + " (the limit is "
+              + limits.dependenciesMax()
+              + ")",
+          "group the dependencies behind intermediate jobs");
     }
     if (spec.leaseMillis() != 0 && spec.leaseMillis() < limits.leaseMillisMin()) {
       return Decision.refused(
@@ -91,7 +100,7 @@ final class SubmitAdmission {
         || books.liveTasks() + spec.tasks() > limits.tasksMax()) {
       return tooMany(
           "the queue of " + books.home() + " is full: " + books.liveTasks() + " tasks",
-          "wait until some have ended, or submit at another node");
+          "wait until some tasks have finished, or submit on another node");
     }
     return spec.after().stream().map(this::refusal).filter(r -> r != null).findFirst().orElse(null);
   }
@@ -102,10 +111,11 @@ final class SubmitAdmission {
 
   private Decision refusal(After after) {
     if (after.kind() == null || after.kind() == After.Kind.UNKNOWN) {
-      return Decision.refused("bad-request", "this kind of dependency is not known here", null);
+      return Decision.refused(
+          "bad-request", "this node does not support this kind of dependency", null);
     }
     if (after.job().home().equals(books.home()) && after.job().number() >= books.nextJob()) {
-      return Decision.refused("not-found", "there is no job " + after.job() + " to wait for", null);
+      return Decision.refused("not-found", "no such job to wait for: " + after.job(), null);
     }
     return null;
   }

@@ -62,19 +62,8 @@ final class UserRoom {
   }
 
   private static String enough(String user, double has, double limit, String what) {
-    if (has < limit) {
-      return user
-          + " has "
-          + number(has)
-          + " of the "
-          + of(limit, what)
-          + " that one user may have";
-    }
-    String most = what.equals(GB) ? "as much as" : "as many as";
-    return user
-        + " has "
-        + of(has, what)
-        + (has > limit ? ", and may have " + number(limit) : ", " + most + " one user may have");
+    String prefix = has < limit ? "the task would exceed a user limit: " : "user limit reached: ";
+    return prefix + user + " has " + of(has, what) + " (the limit is " + bare(limit, what) + ")";
   }
 
   /** Why the limit lets no task of this ever start; null when it does. */
@@ -92,7 +81,12 @@ final class UserRoom {
   }
 
   private static String tooLarge(String user, double asked, double limit, String what) {
-    return "a task asks for " + of(asked, what) + ", and " + user + " may have " + number(limit);
+    return "each task requests "
+        + of(asked, what)
+        + ", but the limit for "
+        + user
+        + " is "
+        + bare(limit, what);
   }
 
   /** Why this is not taken in; null when it is. */
@@ -102,7 +96,8 @@ final class UserRoom {
     }
     String never = never(spec);
     if (never != null) {
-      return Decision.refused("user-limit", never, "ask for less: mosq share shows the limits");
+      return Decision.refused(
+          "user-limit", never, "request fewer resources; run 'mosq share' to see the limits");
     }
     int most = limits.of(spec.user()).waiting();
     long waiting = has(spec.user()).waiting();
@@ -113,15 +108,19 @@ final class UserRoom {
         "user-limit",
         spec.user()
             + " has "
-            + of((double) waiting, "waiting task")
-            + "; with "
+            + of((double) waiting, "pending task")
+            + "; "
             + spec.tasks()
-            + " more it would be above the "
-            + most
-            + " that one user may have",
+            + " more would exceed the user limit of "
+            + most,
         spec.tasks() > most
-            ? "cut it into arrays of at most " + most + " tasks"
-            : "submit it when some of them have started");
+            ? "split the job into arrays of at most " + most + " tasks"
+            : "submit the job again when some of those tasks have started");
+  }
+
+  /** Formats a limit whose noun the sentence has already named. */
+  private static String bare(double limit, String what) {
+    return number(limit) + (what.equals(GB) ? " GB" : "");
   }
 
   /** So many of them. */

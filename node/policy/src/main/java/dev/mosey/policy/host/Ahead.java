@@ -76,7 +76,7 @@ final class Ahead {
         each.remove();
       } else if (!table.admits(guest.id().home())) {
         each.remove();
-        String why = table.self.node() + " takes no guests";
+        String why = table.self.node() + " is not accepting guests";
         handling.refuse(GuestDraft.of(guest), RefusalCode.BLOCKED, why);
       } else if (!table.hasRoom(guest.spec())) {
         return;

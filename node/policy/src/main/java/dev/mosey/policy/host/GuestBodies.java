@@ -46,7 +46,7 @@ final class GuestBodies {
     handling.refuse(
         GuestDraft.of(guest),
         stopped ? RefusalCode.STOPPED : e.code(),
-        stopped ? "stopped before it started" : e.why());
+        stopped ? "the task was stopped before it started" : e.why());
     startOthers(guest);
   }
 
@@ -156,7 +156,7 @@ final class GuestBodies {
   }
 
   private void over(Guest guest, GuestsInput.BodyEnded e, Exit exit) {
-    handling.moveOff(guest, "it ended");
+    handling.moveOff(guest, "the task finished");
     GuestDraft draft = withoutBody(guest);
     boolean lapsed = exit.signal() != null && !guest.lease().coversAt(handling.now.bootMillis());
     draft.ends = e.ends();

@@ -67,14 +67,14 @@ final class GuestFreezing {
   private void freeze(Guest guest, FrozenBy by) {
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          handling.refuse(GuestDraft.of(guest), RefusalCode.STOPPED, "it is to be frozen");
+          handling.refuse(GuestDraft.of(guest), RefusalCode.STOPPED, "the task is being frozen");
       case RUNNING, OFFERING -> {
         pausing(guest, by);
         handling.add(new GuestsEffect.PauseBody(guest.id(), guest.incarnation()));
       }
       case PAUSING -> pausing(guest, by);
       case PACKED, PARKED -> {
-        handling.moveOff(guest, "it is to be frozen");
+        handling.moveOff(guest, "the task is being frozen");
         GuestDraft draft = GuestDraft.of(guest);
         draft.move = null;
         draft.frozen = by;
@@ -87,7 +87,7 @@ final class GuestFreezing {
   }
 
   private void pausing(Guest guest, FrozenBy by) {
-    handling.moveOff(guest, "it is to be frozen");
+    handling.moveOff(guest, "the task is being frozen");
     GuestDraft draft = GuestDraft.of(guest);
     draft.phase = Guest.Phase.PAUSING;
     draft.move = null;

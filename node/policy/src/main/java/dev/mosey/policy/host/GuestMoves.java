@@ -140,18 +140,20 @@ final class GuestMoves {
 
   private String obstacle(Guest guest, NodeName target) {
     if (guest == null || guest.phase().isOver()) {
-      return "it does not run here";
+      return "the task is not running on this node";
     }
     if (table.handsOver) {
-      return "the daemon of its host restarts now";
+      return "the host's daemon is restarting";
     }
     if (guest.phase() != Guest.Phase.RUNNING) {
-      return "it is " + guest.phase().name().toLowerCase(java.util.Locale.ROOT) + " now";
+      return "the task is not ready to migrate (phase: "
+          + guest.phase().name().toLowerCase(java.util.Locale.ROOT)
+          + ")";
     }
     if (!guest.spec().move().moves()) {
-      return "it was submitted with --move never";
+      return "migration is off for this job (--move never)";
     }
-    return target.equals(table.self.node()) ? "it is there already" : null;
+    return target.equals(table.self.node()) ? "the task is already on that node" : null;
   }
 
   void answered(OfferAnswer answer) {
@@ -215,7 +217,7 @@ final class GuestMoves {
   void away(NodeName node) {
     for (Guest guest : table.all()) {
       if (guest.move() != null && guest.move().node().equals(node)) {
-        giveUp(guest, node + " does not answer");
+        giveUp(guest, node + " is unreachable");
       }
     }
   }
@@ -274,10 +276,10 @@ final class GuestMoves {
     boolean newerKnown =
         known != null && (known.incarnation() > offer.incarnation() || known.move() > offer.move());
     if (newerHere || newerKnown) {
-      return "the offer is out of date";
+      return "the migration request is out of date";
     }
     if (!table.admits(offer.id().home())) {
-      return table.self.node() + " takes no guests";
+      return table.self.node() + " is not accepting guests";
     }
     if (in.unable() != null) {
       return in.unable();
@@ -289,10 +291,10 @@ final class GuestMoves {
       return null;
     }
     if (!table.hasRoom(offer.spec())) {
-      return table.self.node() + " has no room";
+      return table.self.node() + " has no free capacity";
     }
     return offer.byBalancer() && !table.sparesKept(offer.spec(), handling.now.epochMillis())
-        ? table.self.node() + " keeps its room for " + table.kept.job()
+        ? table.self.node() + " has reserved its capacity for " + table.kept.job()
         : null;
   }
 
@@ -304,7 +306,12 @@ final class GuestMoves {
     TakeImage take = in.take();
     Arrival arrival = table.arrival(take.id());
     if (!isFor(arrival, take.incarnation(), take.move())) {
-      answer(in.source(), take.id(), take.incarnation(), take.move(), "no room is kept for it");
+      answer(
+          in.source(),
+          take.id(),
+          take.incarnation(),
+          take.move(),
+          "the target node no longer has capacity reserved for the task");
       return;
     }
     boolean here =

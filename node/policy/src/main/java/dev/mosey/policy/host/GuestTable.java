@@ -239,7 +239,7 @@ final class GuestTable {
   /** Why this host can never run it, or null: it runs nothing, or lacks what is asked by name. */
   String unable(JobSpec spec) {
     if (capacity.slots() == 0) {
-      return self.node() + " hosts nothing";
+      return self.node() + " does not run tasks";
     }
     String lacked = spec.resources().lackedBy(capacity.resources());
     return lacked == null ? null : self.node() + " lacks " + lacked;

@@ -229,9 +229,9 @@ public sealed interface GuestsInput {
     /** Why a node lets no guests in that says this word; null when the word says all. */
     public static String why(String word) {
       return switch (word == null ? "" : word) {
-        case "in-use" -> "its owner is at the keyboard";
-        case "off-hours" -> "it takes guests at other hours";
-        case "busy" -> "its owner's programs need it";
+        case "in-use" -> "the owner is at the keyboard";
+        case "off-hours" -> "outside the configured guest hours";
+        case "busy" -> "the owner's programs are keeping the CPU busy";
         default -> null;
       };
     }

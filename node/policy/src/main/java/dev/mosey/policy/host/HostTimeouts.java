@@ -57,14 +57,18 @@ final class HostTimeouts {
         if (waited >= table.settings.aheadPatienceMillis()) {
           table.ahead.waitedInVain();
           handling.refuse(
-              GuestDraft.of(guest), RefusalCode.FULL, table.self.node() + " has no room any more");
+              GuestDraft.of(guest),
+              RefusalCode.FULL,
+              table.self.node() + " no longer has free capacity");
         }
       }
       case PREPARING -> {
         long waited = handling.now.epochMillis() - guest.arrivedAtMillis();
         if (!covered && waited > table.settings.reservationMillis()) {
           handling.refuse(
-              GuestDraft.of(guest), RefusalCode.STALE, "its home has not let it start in time");
+              GuestDraft.of(guest),
+              RefusalCode.STALE,
+              "timed out waiting for a lease from the home node");
         } else {
           handling.tryStart(guest);
         }

@@ -149,7 +149,7 @@ final class OrderTaker {
     if (expected) {
       table.remove(arrival);
     } else if (!table.admits(start.id().home())) {
-      handling.refuse(draft, RefusalCode.BLOCKED, table.self.node() + " takes no guests");
+      handling.refuse(draft, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
       return;
     } else if (table.unable(spec) != null) {
       // Its home knew an earlier life of this node.
@@ -157,7 +157,8 @@ final class OrderTaker {
       return;
     } else if (!start.now() && (!table.hasRoom(spec) || !table.ahead.isEmpty())) {
       if (table.ahead.free(table.capacity, table.settings) < 1) {
-        handling.refuse(draft, RefusalCode.FULL, table.self.node() + " has no room any more");
+        handling.refuse(
+            draft, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;
       }
       draft.phase = Guest.Phase.QUEUED;

@@ -45,7 +45,7 @@ public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted
   public KeyRing<K> after(Step step, K key) {
     boolean isPast = shown.compareTo(key) > 0;
     if (step == Step.ACCEPT && isPast) {
-      throw new IllegalStateException("a key that was made later is shown already");
+      throw new IllegalStateException("a newer cluster key is already in use");
     }
     NavigableSet<K> all = new TreeSet<>(accepted);
     all.add(key);

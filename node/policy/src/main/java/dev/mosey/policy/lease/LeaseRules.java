@@ -24,7 +24,7 @@ public record LeaseRules(double drift, long marginMillis, boolean ownToo) {
   public LeaseRules {
     if (!(drift >= 0 && drift <= 0.1) || marginMillis < 0) {
       throw new IllegalArgumentException(
-          "a drift of 0 to 0.1 and a margin of 0 ms or more are needed, was "
+          "clock drift must be 0 to 0.1 and the margin at least 0 ms, were "
               + drift
               + " and "
               + marginMillis);

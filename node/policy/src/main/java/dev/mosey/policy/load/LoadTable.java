@@ -74,7 +74,7 @@ public final class LoadTable {
   public LoadTable(int capacity, int urgentRepeats) {
     if (capacity < 1 || urgentRepeats < 0 || urgentRepeats > Byte.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "a table of loads needs capacity >= 1 and repeats in 0-127, was "
+          "the load table needs capacity >= 1 and repeats in 0-127, was "
               + capacity
               + " and "
               + urgentRepeats);

@@ -111,6 +111,8 @@ public record GuestHours(List<Span> spans) {
 
   private static IllegalArgumentException unclear(String part) {
     return new IllegalArgumentException(
-        "'" + part.strip() + "' are no hours: write them like mon-fri 19:00-07:00, sat-sun");
+        "invalid hours '"
+            + part.strip()
+            + "': expected days and times, e.g. mon-fri 19:00-07:00, sat-sun");
   }
 }

@@ -41,7 +41,8 @@ record NodeRange(String prefix, long from, long to, int width) {
     long from = Long.parseLong(first.group(2));
     long to = Long.parseLong(last.group(2));
     if (!first.group(1).equals(last.group(1)) || to < from) {
-      throw new IllegalArgumentException("'" + item + "' is no range: write lab1..lab38");
+      throw new IllegalArgumentException(
+          "invalid node range '" + item + "': expected a range like lab1..lab38");
     }
     return new NodeRange(first.group(1), from, to, first.group(2).length());
   }
@@ -49,7 +50,8 @@ record NodeRange(String prefix, long from, long to, int width) {
   private static Matcher numbered(String name) {
     Matcher matcher = NUMBERED.matcher(NodeName.of(name).value());
     if (!matcher.matches()) {
-      throw new IllegalArgumentException("'" + name + "' ends in no number, as in lab1..lab38");
+      throw new IllegalArgumentException(
+          "'" + name + "' must end in a number to be part of a range, as in lab1..lab38");
     }
     return matcher;
   }

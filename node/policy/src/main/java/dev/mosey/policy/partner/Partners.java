@@ -89,13 +89,16 @@ public final class Partners {
     if (key.startsWith(CLUSTER)) {
       String name = named(key.substring(CLUSTER.length()));
       if (name.equals(MAIN)) {
-        throw new IllegalArgumentException("main is what no other cluster names");
+        throw new IllegalArgumentException(
+            "cannot list the nodes of 'main': that cluster consists of all nodes not listed in"
+                + " another");
       }
       return text.isEmpty() ? "" : text(NodeRange.list(text));
     }
     String[] names = key.substring(PARTNER.length()).split("\\.", -1);
     if (names.length != 2 || named(names[0]).equals(named(names[1]))) {
-      throw new IllegalArgumentException("a rule is about another cluster: partner.OF.ABOUT");
+      throw new IllegalArgumentException(
+          "a partner rule must name two different clusters: partner.CLUSTER.PARTNER");
     }
     return text.isEmpty() ? "" : rule(text).text();
   }
@@ -103,7 +106,7 @@ public final class Partners {
   private static String named(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "'" + name + "' is no name of a cluster: small letters, digits, - and _");
+          "invalid cluster name '" + name + "': use lower-case letters, digits, - and _");
     }
     return name;
   }
@@ -111,11 +114,12 @@ public final class Partners {
   private static Rule rule(String text) {
     Matcher parts = RULE.matcher(text);
     if (!parts.matches()) {
-      throw new IllegalArgumentException("a rule is PRIORITY go|no-go come|no-come");
+      throw new IllegalArgumentException(
+          "invalid partner rule '" + text + "': expected PRIORITY go|no-go come|no-come");
     }
     int priority = Integer.parseInt(parts.group(1));
     if (priority < 1 || priority > PRIORITY_MAX) {
-      throw new IllegalArgumentException("a priority is 1 to " + PRIORITY_MAX);
+      throw new IllegalArgumentException("the priority must be 1 to " + PRIORITY_MAX);
     }
     return new Rule(priority, parts.group(2).equals("go"), parts.group(3).equals("come"));
   }
@@ -155,7 +159,12 @@ public final class Partners {
           for (NodeRange with : other.getValue()) {
             NodeName both = range.common(with);
             if (both != null) {
-              return both + " would be in " + other.getKey() + " and in " + one.getKey();
+              return "node "
+                  + both
+                  + " cannot be in two clusters: "
+                  + other.getKey()
+                  + " and "
+                  + one.getKey();
             }
           }
         }
@@ -214,11 +223,11 @@ public final class Partners {
     String ours = cluster(home);
     String theirs = cluster(host);
     if (!rule(ours, theirs).go()) {
-      return "jobs of cluster " + ours + " do not go to cluster " + theirs + " (setcl)";
+      return "jobs of cluster " + ours + " may not run in cluster " + theirs + " (see 'setcl')";
     }
     return rule(theirs, ours).come()
         ? null
-        : "cluster " + theirs + " takes no jobs of cluster " + ours + " (setcl)";
+        : "cluster " + theirs + " does not accept jobs from cluster " + ours + " (see 'setcl')";
   }
 
   /** How good jobs of that home are on that host: 0 = its cluster's own, lower = better. */

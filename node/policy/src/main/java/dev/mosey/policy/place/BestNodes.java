@@ -49,8 +49,8 @@ public final class BestNodes {
               best.loadAfter(request),
               String.format(
                   Locale.ROOT,
-                  "load %.2f, %.2f after it; speed %.2f; %d of %d slots free; %d MiB free;"
-                      + " known %.1f s ago",
+                  "load %.2f, %.2f with the task; speed %.2f; %d of %d slots free; %d MiB free;"
+                      + " reported %.1f s ago",
                   best.load(),
                   best.loadAfter(request),
                   best.speed(),

@@ -6,6 +6,7 @@ import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.job.Resources;
@@ -55,26 +56,36 @@ public final class Obstacles {
    * Why none of these hosts could ever run it, as they are; empty while one could, if only later.
    */
   public static Optional<String> hopeless(JobSpec spec, List<Room> rooms) {
-    Map<String, List<String>> hosts = new LinkedHashMap<>();
+    Map<Reason, List<String>> hosts = new LinkedHashMap<>();
     for (Room room : rooms) {
       Reason obstacle = lasting(spec, room.state());
       if (obstacle == null) {
         return Optional.empty();
       }
-      hosts
-          .computeIfAbsent(obstacle.text(), any -> new ArrayList<>())
-          .add(room.state().name().value());
+      hosts.computeIfAbsent(obstacle, any -> new ArrayList<>()).add(room.state().name().value());
     }
-    if (hosts.size() <= 1) {
-      return hosts.keySet().stream().findFirst();
+    if (hosts.size() <= 1
+        && hosts.keySet().stream().allMatch(reason -> reason.cause() == Cause.NODE_EXCLUDED)) {
+      // This reason describes the job, so it needs no node name.
+      return hosts.keySet().stream().findFirst().map(Reason::text);
     }
     String named =
         hosts.entrySet().stream()
             .limit(NAMED_MOST)
-            .map(entry -> String.join(", ", entry.getValue()) + ": " + entry.getKey())
+            .map(entry -> describe(entry.getValue(), entry.getKey()))
             .collect(Collectors.joining("; "));
+    int more = hosts.size() - NAMED_MOST;
     return Optional.of(
-        hosts.size() <= NAMED_MOST ? named : named + "; " + (hosts.size() - NAMED_MOST) + " more");
+        more <= 0 ? named : named + "; " + more + (more == 1 ? " more reason" : " more reasons"));
+  }
+
+  /** A reason is worded for one node, so the other nodes that share it follow in parentheses. */
+  private static String describe(List<String> nodes, Reason reason) {
+    List<String> others = nodes.subList(1, nodes.size());
+    String names =
+        others.size() <= NAMED_MOST ? String.join(", ", others) : others.size() + " other nodes";
+    String same = others.isEmpty() ? "" : " (same for " + names + ")";
+    return nodes.getFirst() + ": " + reason.text() + same;
   }
 
   /** The job for which room is kept that there is else, or that it waits for itself; or null. */

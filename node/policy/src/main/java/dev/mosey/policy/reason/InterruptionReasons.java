@@ -55,7 +55,7 @@ public final class InterruptionReasons {
 
   /** An administrator declared the host dead. */
   public static Reason hostForgotten(NodeName host) {
-    return new Reason(Cause.HOST_FORGOTTEN, host + " was removed with mosctl forget");
+    return new Reason(Cause.HOST_FORGOTTEN, host + " was removed with 'mosctl forget'");
   }
 
   /** The host is up, but does not report a task that a backup places there. */

@@ -35,10 +35,15 @@ public final class Rights {
     String whose = owners.isEmpty() ? "nobody" : String.join(" and ", owners);
     return Optional.of(
         switch (needed) {
-          case SELF -> what + " belongs to " + whose + ", and you are " + who.user();
+          case SELF -> what + " belongs to " + whose + "; you are " + who.user();
           case OWNER, KNOWN ->
-              what + " belongs to " + whose + ", and you are " + who.user() + ", no administrator";
-          case ADMINISTRATOR -> "only administrators may do this, and you are " + who.user();
+              what
+                  + " belongs to "
+                  + whose
+                  + "; you are "
+                  + who.user()
+                  + " and not an administrator";
+          case ADMINISTRATOR -> "only administrators may do this; you are " + who.user();
         });
   }
 
@@ -46,14 +51,14 @@ public final class Rights {
   public static Optional<String> refusedPriority(Person who, Integer priority) {
     return who.administrator() || priority == null || priority >= USUAL_PRIORITY
         ? Optional.empty()
-        : Optional.of("only administrators may give a priority below " + USUAL_PRIORITY);
+        : Optional.of("only administrators may set a priority below " + USUAL_PRIORITY);
   }
 
   /** Why somebody may not submit in this name; null is their own. */
   public static Optional<String> refusedName(Person who, String user) {
     return who.holdsKey() || user == null || user.isBlank() || user.equals(who.user())
         ? Optional.empty()
-        : Optional.of("you are " + who.user() + ", and can't submit as " + user);
+        : Optional.of("cannot submit as " + user + ": you are " + who.user());
   }
 
   /** Those who own something, without the names of nobody. */

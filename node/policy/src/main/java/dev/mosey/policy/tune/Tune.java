@@ -14,8 +14,8 @@ public enum Tune {
       0.3,
       0,
       100,
-      "how much less loaded a target must be, after arrival, before anything moves: in loads that"
-          + " one more process adds there"),
+      "how much lower the target's load must still be after a migration, in units of the load that"
+          + " one process adds there"),
   /** Against ping-pong. */
   RESIDENCY(
       "residency",
@@ -23,10 +23,15 @@ public enum Tune {
       5,
       0,
       86_400,
-      "how long a process stays at least where it has come to from elsewhere"),
+      "minimum time that a task stays on a node after migrating there"),
   /** Against herds. */
   MOVES_PER_ROUND(
-      "moves-per-round", "moves", 4, 0, 1_000, "most moves that a node begins in one round"),
+      "moves-per-round",
+      "moves",
+      4,
+      0,
+      1_000,
+      "maximum number of migrations that a node starts per round"),
   /** For nodes that join. */
   BATCH_PER_ROUND(
       "batch-per-round",
@@ -34,12 +39,17 @@ public enum Tune {
       16,
       0,
       1_000,
-      "the same when the targets are empty or have just joined"),
+      "maximum migrations per round when the targets are idle or have just joined"),
   /** Against decisions from old news. */
   REPORT_AGE_MAX(
-      "report-age-max", "s", 5, 0.5, 3_600, "how old a report may be for a move to be built on it"),
+      "report-age-max",
+      "s",
+      5,
+      0.5,
+      3_600,
+      "maximum age of a load report that a migration may be based on"),
   /** How often. */
-  ROUND("round", "s", 1, 0.2, 3_600, "time between two rounds of balancing"),
+  ROUND("round", "s", 1, 0.2, 3_600, "interval between balancing rounds"),
   /** Memory ushering begins. */
   MEMORY_LOW(
       "memory-low",
@@ -47,11 +57,16 @@ public enum Tune {
       5,
       0,
       90,
-      "under so much free memory processes leave, whatever the load; no move brings a target"
-          + " there"),
+      "free memory below which tasks migrate away regardless of load; no migration may push a"
+          + " target below it"),
   /** Memory ushering ends. */
   MEMORY_HIGH(
-      "memory-high", "%", 10, 0, 95, "until so much memory is free again; above memory-low"),
+      "memory-high",
+      "%",
+      10,
+      0,
+      95,
+      "free memory at which tasks stop migrating away; at least memory-low"),
   /** Memory ushering before memory is used up. */
   MEMORY_PRESSURE(
       "memory-pressure",
@@ -59,17 +74,18 @@ public enum Tune {
       10,
       0,
       100,
-      "when something stands still for memory (PSI) for more of the time, what saves its state"
-          + " leaves too, and no move goes there; 100 = never"),
+      "memory stall time (PSI) above which checkpointable tasks migrate away and no task migrates"
+          + " in; 100 = off"),
   /** Lease of a live process. */
-  LEASE_LIVE("lease.live", "s", 10, 2, 86_400, "lease of a process that moves live"),
+  LEASE_LIVE("lease.live", "s", 10, 2, 86_400, "lease duration for tasks with --move live"),
   /** Lease of a checkpointing process. */
   LEASE_CHECKPOINT(
-      "lease.checkpoint", "s", 10, 2, 86_400, "lease of a process that moves by checkpoint"),
+      "lease.checkpoint", "s", 10, 2, 86_400, "lease duration for tasks with --move checkpoint"),
   /** Lease of a restartable process. */
-  LEASE_RESTART("lease.restart", "s", 10, 2, 86_400, "lease of a process that may begin again"),
+  LEASE_RESTART(
+      "lease.restart", "s", 10, 2, 86_400, "lease duration for tasks with --move restart"),
   /** Lease of a process that would lose its work. */
-  LEASE_NEVER("lease.never", "s", 600, 2, 604_800, "lease of a process that never moves: patience"),
+  LEASE_NEVER("lease.never", "s", 600, 2, 604_800, "lease duration for tasks with --move never"),
   /** Cost until measured. */
   COST_SETUP(
       "cost.setup",
@@ -77,21 +93,33 @@ public enum Tune {
       0.5,
       0,
       3_600,
-      "what a move costs without its image, until it has been measured to that node"),
+      "assumed fixed cost of a migration, excluding the transfer, until measured for the target"
+          + " node"),
   /** Cost of the image. */
-  COST_BANDWIDTH("cost.bandwidth", "MiB/s", 50, 0.001, 1_000_000, "how fast an image travels"),
+  COST_BANDWIDTH(
+      "cost.bandwidth", "MiB/s", 50, 0.001, 1_000_000, "assumed transfer rate for checkpoints"),
   /** Net gain wanted. */
   COST_MARGIN(
-      "cost.margin", "times", 1.5, 1, 1_000, "how many times its cost a move must gain at least"),
+      "cost.margin",
+      "times",
+      1.5,
+      1,
+      1_000,
+      "minimum ratio of a migration's expected gain to its cost"),
   /** Bound of the image. */
   COST_IMAGE_MAX(
-      "cost.image-max", "MiB", 4_096, 0, 1_000_000_000, "larger images move by hand only"),
+      "cost.image-max",
+      "MiB",
+      4_096,
+      0,
+      1_000_000_000,
+      "largest checkpoint that migrates automatically; larger ones only manually"),
   /** Which policy. */
   POLICY(
       "policy",
       "name",
       List.of("opportunity-cost", "threshold", "static", "random", "round-robin"),
-      "who decides about places and moves; the last three move nothing");
+      "placement and migration policy; static, random and round-robin never migrate tasks");
 
   private final String wireName;
   private final String unit;
@@ -175,13 +203,14 @@ public enum Tune {
     String value = text.strip().toLowerCase(Locale.ROOT);
     if (!words.isEmpty()) {
       if (!words.contains(value)) {
-        throw new IllegalArgumentException("'" + text + "' is none of: " + range());
+        throw new IllegalArgumentException("invalid value '" + text + "': expected " + range());
       }
       return value;
     }
     double number = number(value, text);
     if (!(number >= minimum && number <= maximum)) {
-      throw new IllegalArgumentException("'" + text + "' is out of range: " + range() + " " + unit);
+      throw new IllegalArgumentException(
+          "'" + text + "' is out of range: expected " + range() + " " + unit);
     }
     return format(number);
   }
@@ -200,7 +229,12 @@ public enum Tune {
     }
     if (!digits.strip().matches("\\d{1,12}(\\.\\d{1,6})?")) {
       throw new IllegalArgumentException(
-          "'" + text + "' is not a number of " + unit + ", like " + defaultValue);
+          "invalid value '"
+              + text
+              + "': expected a number (unit: "
+              + unit
+              + "), e.g. "
+              + defaultValue);
     }
     return Double.parseDouble(digits.strip()) * factor;
   }

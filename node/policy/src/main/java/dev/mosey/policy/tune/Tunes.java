@@ -67,7 +67,7 @@ public record Tunes(TuneSet set) {
     wish.forEach(
         (name, value) -> {
           if (!Partners.isKey(name) && Tune.named(name).isEmpty()) {
-            refused.put(name, "there is no tune '" + name + "'");
+            refused.put(name, "unknown tuning parameter '" + name + "'");
             return;
           }
           try {
@@ -83,7 +83,7 @@ public record Tunes(TuneSet set) {
             wish.containsKey(Tune.MEMORY_HIGH.wireName())
                 ? Tune.MEMORY_HIGH.wireName()
                 : Tune.MEMORY_LOW.wireName(),
-            "memory-high must not be under memory-low");
+            "memory-high must not be lower than memory-low");
       }
       String overlap = then.partners().overlap();
       if (overlap != null) {

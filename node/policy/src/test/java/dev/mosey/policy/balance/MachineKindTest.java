@@ -15,9 +15,9 @@ class MachineKindTest {
   @Test
   void aProgramGoesWhereTheProcessorCanDoAsMuchAndTheLibraryIsTheSame() {
     assertThat(OLD.obstacle("beta", NEW)).isNull();
-    assertThat(NEW.obstacle("beta", OLD)).isEqualTo("beta's processor lacks avx512");
+    assertThat(NEW.obstacle("beta", OLD)).isEqualTo("beta's CPU lacks avx512");
     assertThat(OLD.obstacle("beta", new MachineKind(~0, "debian-glibc-2.41", "abc", 0)))
-        .isEqualTo("beta has another C library (debian-glibc-2.41)");
+        .isEqualTo("beta has a different C library (debian-glibc-2.41)");
   }
 
   @Test
@@ -79,7 +79,7 @@ class MachineKindTest {
     assertThat(MachineKind.ofImage("directory/1")).isNull();
     assertThat(MachineKind.ofImage(null)).isNull();
     MachineKind first = MachineKind.ofImage("live/1 3 abc");
-    assertThat(first.obstacle("beta", OLD)).startsWith("beta's processor lacks sse4_2");
+    assertThat(first.obstacle("beta", OLD)).startsWith("beta's CPU lacks sse4_2");
     assertThat(first.obstacle("beta", new MachineKind(~0, "any-2.36", "abc", 0))).isNull();
     assertThat(first.obstacle("beta", new MachineKind(~0, "any-2.36", "abd", 0))).isNotNull();
   }

@@ -42,10 +42,10 @@ class MoveAuditTest {
 
   @Test
   void saysWhatItDoesAndWhy() {
-    assertThat(MoveAudit.TRUSTING.sentence()).isEqualTo("no move has been judged yet");
+    assertThat(MoveAudit.TRUSTING.sentence()).isEqualTo("no migration has been evaluated yet");
     assertThat(after(MoveAudit.TRUSTING, 3, 10, 8).sentence())
-        .isEqualTo("moves pay: 8.0 s gained of 10.0 s predicted");
+        .isEqualTo("migrations saved 8.0 s on average (10.0 s predicted)");
     assertThat(after(MoveAudit.TRUSTING, 8, 10, -5).sentence())
-        .contains("-5.0 s gained of 10.0 s predicted", "2 times as much");
+        .contains("(-5.0 s of 10.0 s on average)", "2 times the usual one");
   }
 }

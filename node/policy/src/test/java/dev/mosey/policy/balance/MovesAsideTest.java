@@ -70,8 +70,7 @@ class MovesAsideTest {
     for (BalanceDecision none : List.of(leaving(live, beta), balanced(live, beta))) {
       assertThat(none.departures()).isEmpty();
       assertThat(none.stays().get(id(1)).sentence())
-          .isEqualTo(
-              "no other node that it may use could go on with it: beta's processor lacks sse4_1");
+          .isEqualTo("no other eligible node can restore the task: beta's CPU lacks sse4_1");
     }
     assertThat(target(leaving(live, node("beta", 0)))).as("it does not say").isEqualTo(BETA);
   }

@@ -184,6 +184,8 @@ class ThresholdPolicyTest {
                 node("alpha", 9), List.of(node("beta", 0)), process(1, 2), begun(process(2, 2))));
     assertThat(decision.departures()).extracting(Departure::id).containsExactly(id(2));
     assertThat(reason(decision, 1)).isEqualTo(StayReason.RESIDENT_TOO_SHORT);
+    assertThat(decision.stays().get(id(1)).sentence())
+        .isEqualTo("arrived less than 5 s ago (residency)");
   }
 
   @Test

@@ -46,8 +46,8 @@ class ExportRulesTest {
   void partnersOtherVersionsAndHostsWithoutFuseAreSkippedWithTheReason() {
     ExportRules.Ability able = new ExportRules.Ability(1, DEBIAN_12, null);
     assertThat(ExportRules.obstacle(exports(), able, 1, true)).contains("export-to-partners");
-    assertThat(ExportRules.obstacle(exports(), able, 2, false)).contains("another version");
-    assertThat(ExportRules.obstacle(exports(), null, 1, false)).contains("another version");
+    assertThat(ExportRules.obstacle(exports(), able, 2, false)).contains("a different version");
+    assertThat(ExportRules.obstacle(exports(), null, 1, false)).contains("a different version");
 
     NodeName alpha = NodeName.of("alpha");
     NodeName beta = NodeName.of("beta");
@@ -57,7 +57,7 @@ class ExportRulesTest {
     DirectoryOrigin origin =
         DirectoryRules.origin(alpha, "/home/ann/p", "id", verdicts, exports(), node -> "no FUSE");
     assertThat(DirectoryRules.exclusion(origin, beta))
-        .isEqualTo("it cannot mount the files of alpha: no FUSE");
+        .isEqualTo("cannot mount the files of alpha: no FUSE");
     assertThat(DirectoryRules.exclusion(origin, gamma)).isNull();
   }
 

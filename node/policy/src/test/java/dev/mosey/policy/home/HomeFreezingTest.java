@@ -115,7 +115,7 @@ class HomeFreezingTest {
         .singleElement()
         .isInstanceOfSatisfying(
             BooksEvent.MoveAborted.class,
-            event -> assertThat(event.why()).isEqualTo("it is to be frozen"));
+            event -> assertThat(event.why()).isEqualTo("the task is being frozen"));
   }
 
   @Test

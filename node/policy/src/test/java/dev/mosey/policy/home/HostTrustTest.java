@@ -66,10 +66,10 @@ class HostTrustTest {
     long last = runs(BETA, ended(7));
     assertThat(closed().get(BETA.node()))
         .isEqualTo(
-            "5 tasks in a row failed there at once that nothing else speaks against, the last:"
-                + " alpha."
+            "5 tasks in a row failed immediately on this node, while other nodes work; last"
+                + " failure: alpha."
                 + last
-                + " ended with status 7");
+                + " exited with status 7");
     assertThat(home.effects).contains(new Effect.TrustChanged(closed()), new Effect.QueueChanged());
     long next = home.submit(HomeSamples.job().spec());
     assertThat(placedAt(BETA, next)).isFalse();

@@ -267,7 +267,7 @@ class RetryTest {
     assertThat(said)
         .isInstanceOfSatisfying(
             BooksReply.Refused.class,
-            refused -> assertThat(refused.hint()).isEqualTo("type its command again"));
+            refused -> assertThat(refused.hint()).isEqualTo("run the mosrun command again"));
     assertThat(home.machine.books().job(number).isEnded()).isTrue();
   }
 }

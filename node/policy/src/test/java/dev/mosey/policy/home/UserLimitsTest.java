@@ -65,7 +65,7 @@ class UserLimitsTest {
     assertThat(((BooksReply.Placed) home.place(second, BETA, 0)).taken()).isEmpty();
     assertThat(why(home, second).cause()).isEqualTo(Cause.USER_LIMIT);
     assertThat(why(home, second).reason().text())
-        .isEqualTo("ann has 4 cores, as many as one user may have");
+        .isEqualTo("user limit reached: ann has 4 cores (the limit is 4)");
     home.report(BETA, guest(first, 1, ended(0)));
     assertThat(next(home)).contains("ann 1");
     assertThat(why(home, second).cause()).isEqualTo(Cause.QUEUED);
@@ -81,7 +81,7 @@ class UserLimitsTest {
     assertThat(home.machine.books().job(job).placedCount()).isEqualTo(3);
     assertThat(home.machine.view().why(home.machine.books().job(job), 8, Map.of(), home.now()))
         .extracting(why -> why.reason().text())
-        .isEqualTo("ann has 3 running tasks, as many as one user may have");
+        .isEqualTo("user limit reached: ann has 3 running tasks (the limit is 3)");
   }
 
   @Test
@@ -92,7 +92,8 @@ class UserLimitsTest {
     submit(home, "ann", 1, 0);
     assertThat(next(home)).as("who asks for none has no part in it").containsExactly("ann 1");
     assertThat(why(home, large).reason().text())
-        .isEqualTo("ann has 3 of the 4 GB of memory that one user may have");
+        .isEqualTo(
+            "the task would exceed a user limit: ann has 3 GB of memory (the limit is 4 GB)");
   }
 
   @Test
@@ -101,9 +102,10 @@ class UserLimitsTest {
     submit(home, "ann", 2, 0);
     home.machine.links().usersElsewhere(Map.of("ann", new UserLoad(3, 4, 3, 0)));
     assertThat(next(home)).isEmpty();
-    assertThat(refused(home, HomeSamples.job()).message()).startsWith("ann has 5 waiting tasks");
+    assertThat(refused(home, HomeSamples.job()).message()).startsWith("ann has 5 pending tasks");
     home.machine.links().usersElsewhere(Map.of("ann", new UserLoad(5, 0, 5, 0)));
-    assertThat(why(home, 1).reason().text()).isEqualTo("ann has 5 cores, and may have 4");
+    assertThat(why(home, 1).reason().text())
+        .isEqualTo("user limit reached: ann has 5 cores (the limit is 4)");
     home.machine.links().usersElsewhere(Map.of("ann", new UserLoad(2, 0, 2, 0)));
     assertThat(next(home)).containsExactly("ann 1");
   }
@@ -116,12 +118,11 @@ class UserLimitsTest {
     BooksReply.Refused many = refused(home, HomeSamples.job().array("1-2"));
     assertThat(many.code()).isEqualTo("user-limit");
     assertThat(many.message())
-        .isEqualTo(
-            "ann has 2 waiting tasks; with 2 more it would be above the 3 that one user may have");
+        .isEqualTo("ann has 2 pending tasks; 2 more would exceed the user limit of 3");
     assertThat(refused(home, HomeSamples.job().resources(Resources.of(8, 0))).message())
-        .isEqualTo("a task asks for 8 cores, and ann may have 4");
+        .isEqualTo("each task requests 8 cores, but the limit for ann is 4");
     assertThat(refused(home, HomeSamples.job().resources(Resources.of(1, 3 * GB))).message())
-        .isEqualTo("a task asks for 3 GB of memory, and ann may have 2");
+        .isEqualTo("each task requests 3 GB of memory, but the limit for ann is 2 GB");
     submit(home, "bob", 4, 0);
   }
 
@@ -131,7 +132,7 @@ class UserLimitsTest {
     home.place(submit(home, "ann", 1, 0), BETA, 0);
     home.place(submit(home, "bob", 1, 0), BETA, 0);
     assertThat(why(home, submit(home, "ann", 1, 0)).reason().text())
-        .isEqualTo("ann has 1 running task, as many as one user may have");
+        .isEqualTo("user limit reached: ann has 1 running task (the limit is 1)");
     submit(home, "bob", 1, 0);
     assertThat(next(home)).containsExactly("bob 1");
   }

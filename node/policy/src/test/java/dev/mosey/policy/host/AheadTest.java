@@ -100,7 +100,7 @@ class AheadTest {
     handle(new GuestsInput.CapacityChanged(new Capacity(Resources.NONE, 0), GuestsInput.Mode.OPEN));
     start(true, 1);
     assertThat(guests.guest(id(1), 1).refusal()).isEqualTo(RefusalCode.FULL);
-    assertThat(guests.guest(id(1), 1).why().text()).isEqualTo("beta hosts nothing");
+    assertThat(guests.guest(id(1), 1).why().text()).isEqualTo("beta does not run tasks");
   }
 
   @Test

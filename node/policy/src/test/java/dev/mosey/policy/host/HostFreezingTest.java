@@ -138,7 +138,7 @@ class HostFreezingTest {
         .anyMatch(
             effect ->
                 effect instanceof GuestsEffect.MoveOver over
-                    && over.failed().equals("it is to be frozen"));
+                    && over.failed().equals("the task is being frozen"));
     paused(IMAGE);
     assertThat(phase()).isEqualTo(Phase.LEFT);
   }

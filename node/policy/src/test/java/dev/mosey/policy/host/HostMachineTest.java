@@ -257,7 +257,7 @@ class HostMachineTest {
     report();
     orders(start(1, null));
     assertThat(reported(1))
-        .isEqualTo(new GuestState.Refused(RefusalCode.BLOCKED, "beta takes no guests"));
+        .isEqualTo(new GuestState.Refused(RefusalCode.BLOCKED, "beta is not accepting guests"));
   }
 
   @Test

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Moves from beta to gamma, which has four cores and keeps room for a job that waits. */
 class KeptRoomTest {
-  private static final String KEPT = "gamma keeps its room for alpha.9";
+  private static final String KEPT = "gamma has reserved its capacity for alpha.9";
 
   private final HostMachine beta = host(BETA);
   private final HostMachine gamma = host(GAMMA);

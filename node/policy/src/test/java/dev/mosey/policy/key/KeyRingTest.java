@@ -40,7 +40,7 @@ class KeyRingTest {
     assertThat(ring(2, 1, 2).after(Step.SHOW, 1)).isEqualTo(ring(2, 1, 2));
     assertThat(ring(3, 1, 2, 3).after(Step.KEEP, 2)).isEqualTo(ring(3, 2, 3));
     assertThatThrownBy(() -> ring(2).after(Step.ACCEPT, 1))
-        .hasMessage("a key that was made later is shown already");
+        .hasMessage("a newer cluster key is already in use");
   }
 
   @Test

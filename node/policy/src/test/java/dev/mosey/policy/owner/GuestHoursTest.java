@@ -117,6 +117,6 @@ class GuestHoursTest {
   void whatIsNoTimeIsRefusedWithAnExample(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> GuestHours.parse(text))
-        .withMessageContaining("write them like mon-fri 19:00-07:00, sat-sun");
+        .withMessageContaining("expected days and times, e.g. mon-fri 19:00-07:00, sat-sun");
   }
 }

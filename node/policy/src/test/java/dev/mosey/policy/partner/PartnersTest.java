@@ -48,10 +48,10 @@ class PartnersTest {
     assertThat(shy.allow(LAB, BIO)).isFalse();
     assertThat(shy.allow(BIO, LAB)).isTrue();
     assertThat(shy.refusal(LAB, BIO))
-        .isEqualTo("jobs of cluster main do not go to cluster bio (setcl)");
+        .isEqualTo("jobs of cluster main may not run in cluster bio (see 'setcl')");
     Partners closed = partners("partner.bio.main", "45 go no-come");
     assertThat(closed.refusal(LAB, BIO))
-        .isEqualTo("cluster bio takes no jobs of cluster main (setcl)");
+        .isEqualTo("cluster bio does not accept jobs from cluster main (see 'setcl')");
     assertThat(closed.allow(BIO, LAB)).isTrue();
   }
 
@@ -89,7 +89,7 @@ class PartnersTest {
   void aNodeIsInOneClusterOnly() {
     Tunes bio = Tunes.DEFAULTS.with(Map.of("cluster.bio", "n1..n9"), null);
     assertThat(bio.refusals(Map.of("cluster.chem", "n9..n12")))
-        .containsEntry("cluster.chem", "n9 would be in bio and in chem");
+        .containsEntry("cluster.chem", "node n9 cannot be in two clusters: bio and chem");
     assertThat(bio.refusals(Map.of("cluster.chem", "n10..n12"))).isEmpty();
     assertThat(bio.refusals(Map.of("cluster.chem", "n4"))).isNotEmpty();
   }

@@ -89,7 +89,8 @@ class ObstaclesTest {
     assertThat(explained(wants(1, 100), without(true)))
         .containsExactly("gamma never: NODE_UNSUITABLE");
     assertThat(hopeless(wants(1, 100), without(false))).isNull();
-    assertThat(hopeless(wants(1, 100), without(true))).isEqualTo(NodeReasons.NOT_A_HOST.text());
+    assertThat(hopeless(wants(1, 100), without(true)))
+        .isEqualTo("gamma: " + NodeReasons.NOT_A_HOST.text());
   }
 
   private static String hopeless(JobSpec spec, Room... rooms) {
@@ -112,7 +113,9 @@ class ObstaclesTest {
         .isEqualTo(NodeReasons.restrictedTo(List.of(DELTA)).text());
     assertThat(hopeless(spec(Resources.NONE, List.of(ALPHA), List.of()), alpha, beta)).isNull();
     assertThat(hopeless(wants(4_000, 0), alpha, beta))
-        .isEqualTo(tooSmall(Resources.CORES, 4000, 8));
+        .isEqualTo("alpha: " + tooSmall(Resources.CORES, 4000, 8) + " (same for beta)");
+    assertThat(hopeless(wants(4_000, 0), alpha, beta, beta, beta, beta, beta))
+        .endsWith(" (same for 5 other nodes)");
     assertThat(hopeless(wants(1, 900_000), alpha, beta))
         .isEqualTo(
             "alpha: "
@@ -137,15 +140,15 @@ class ObstaclesTest {
   void namesWhatNoNodeHasHoweverBusyTheyAre() {
     Room busy = room("alpha", 1, 1, 0, Resources.NONE);
     JobSpec gpus = asks(Resources.of(Map.of("gpu", 2.0)));
-    assertThat(hopeless(gpus, busy)).isEqualTo(tooSmall("gpu", 2, 0));
+    assertThat(hopeless(gpus, busy)).isEqualTo("alpha: " + tooSmall("gpu", 2, 0));
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 1.0)))))
-        .isEqualTo(tooSmall("gpu", 2, 1));
+        .isEqualTo("alpha: " + tooSmall("gpu", 2, 1));
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 2.0)))))
         .as("others have them now")
         .isNull();
     JobSpec ssd = asks(Resources.NONE.withLabels(List.of("ssd"), 1));
     assertThat(hopeless(ssd, busy, room("beta", 0, 8)))
-        .isEqualTo(NodeReasons.missingLabel("ssd").text());
+        .isEqualTo("alpha: " + NodeReasons.missingLabel("ssd").text() + " (same for beta)");
     Resources labels = Resources.NONE.withLabels(List.of("ssd"), Resources.PLENTY);
     assertThat(explained(ssd, having(room("alpha", 0, 8), labels), room("gamma", 0, 8)))
         .containsExactly("alpha could", "gamma never: NODE_UNSUITABLE");

@@ -218,8 +218,8 @@ class PlacementTest {
     assertThat(BestNodes.choose(POLICY, nodes, Resources.of(99, 1), 1)).isEmpty();
     assertThat(BestNodes.choose(POLICY, nodes, Resources.NONE, 1).getFirst().why())
         .isEqualTo(
-            "load 0.00, 0.13 after it; speed 1.00; 2 of 8 slots free; 8000 MiB free;"
-                + " known 1.0 s ago");
+            "load 0.00, 0.13 with the task; speed 1.00; 2 of 8 slots free; 8000 MiB free;"
+                + " reported 1.0 s ago");
   }
 
   @Property(seed = "1", tries = 500)

@@ -21,9 +21,9 @@ class RightsTest {
     assertThat(Rights.refusal(HEAD, Right.OWNER, "alpha.1", List.of("bob"))).isEmpty();
     assertThat(Rights.refusal(KEY, Right.OWNER, "alpha.1", List.of("bob"))).isEmpty();
     assertThat(Rights.refusal(ANN, Right.OWNER, "alpha.1", List.of("bob")))
-        .contains("alpha.1 belongs to bob, and you are ann, no administrator");
+        .contains("alpha.1 belongs to bob; you are ann and not an administrator");
     assertThat(Rights.refusal(ANN, Right.OWNER, "beta", List.of()))
-        .contains("beta belongs to nobody, and you are ann, no administrator");
+        .contains("beta belongs to nobody; you are ann and not an administrator");
   }
 
   @Test
@@ -36,7 +36,7 @@ class RightsTest {
   void nobodyActsAsSomebodyElseButWhoHasTheKey() {
     assertThat(Rights.refusal(ANN, Right.SELF, "alpha.1", List.of("ann"))).isEmpty();
     assertThat(Rights.refusal(HEAD, Right.SELF, "alpha.1", List.of("ann")))
-        .contains("alpha.1 belongs to ann, and you are head");
+        .contains("alpha.1 belongs to ann; you are head");
     assertThat(Rights.refusal(KEY, Right.SELF, "alpha.1", List.of("ann"))).isEmpty();
     assertThat(Rights.refusedName(ANN, null)).isEmpty();
     assertThat(Rights.refusedName(ANN, "ann")).isEmpty();

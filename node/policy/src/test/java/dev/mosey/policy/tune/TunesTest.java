@@ -47,10 +47,10 @@ class TunesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "differential, -1, not a number", "differential, 1e3, not a number",
-    "residency, NaN, not a number", "residency, 10x, not a number",
-    "residency, 99d, out of range", "policy, best, none of: opportunity-cost or threshold",
-    "memory-low, '  ', not a number"
+    "differential, -1, expected a number", "differential, 1e3, expected a number",
+    "residency, NaN, expected a number", "residency, 10x, expected a number",
+    "residency, 99d, out of range", "policy, best, expected opportunity-cost or threshold",
+    "memory-low, '  ', expected a number"
   })
   void saysWhatIsWrong(String name, String written, String message) {
     assertThatThrownBy(() -> Tune.named(name).orElseThrow().normalise(written))
@@ -79,7 +79,7 @@ class TunesTest {
   void refusesUnknownNamesAndContradictions() {
     assertThat(Tunes.DEFAULTS.refusals(Map.of("speed", "1"))).containsOnlyKeys("speed");
     assertThat(Tunes.DEFAULTS.refusals(Map.of("memory-low", "20")))
-        .containsEntry("memory-low", "memory-high must not be under memory-low");
+        .containsEntry("memory-low", "memory-high must not be lower than memory-low");
     assertThat(Tunes.DEFAULTS.refusals(Map.of("memory-low", "20", "memory-high", "30"))).isEmpty();
   }
 

@@ -134,7 +134,8 @@ final class ClusterView {
   /** Why jobs of that home must not run on that host, in words; null when they may. */
   String refusal(NodeName home, NodeName host) {
     return isolated && home.equals(self) != host.equals(self)
-        ? self + " is isolated: nothing goes there or comes from there (mosctl rejoin)"
+        ? self
+            + " is isolated and exchanges no tasks with other nodes; undo this with 'mosctl rejoin'"
         : partners.refusal(home, host);
   }
 

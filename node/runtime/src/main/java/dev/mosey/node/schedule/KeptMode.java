@@ -53,7 +53,9 @@ public final class KeptMode {
     @Override
     public String toString() {
       return mode.word()
-          + (stay ? "; what runs there stays" : ownStay ? "; what is at home there stays" : "");
+          + (stay
+              ? "; tasks will not migrate away"
+              : ownStay ? "; its own tasks will not migrate away" : "");
     }
   }
 

@@ -485,7 +485,7 @@ final class OutgoingMoves {
         .map(
             move ->
                 MoveOutcome.refused(
-                    move.departure().id(), "nothing has been heard of it for too long"))
+                    move.departure().id(), "timed out waiting for the result of the migration"))
         .toList();
   }
 
@@ -508,10 +508,11 @@ final class OutgoingMoves {
       return MoveOutcome.refused(wish.id(), Stay.because(StayReason.NOT_SETTLED));
     }
     if (self.equals(wish.target())) {
-      return MoveOutcome.refused(wish.id(), "it runs on " + self + " already");
+      return MoveOutcome.refused(wish.id(), "the task is already running on " + self);
     }
     if (wish.target() != null && !picture.answers(wish.target())) {
-      return MoveOutcome.refused(wish.id(), wish.target() + " is no member that answers");
+      return MoveOutcome.refused(
+          wish.id(), wish.target() + " is unreachable or not a cluster member");
     }
     if (wish.target() == null) {
       boolean isAtOrigin =

@@ -87,8 +87,8 @@ public record ScheduleSettings(
     if (settings.invitationAgeMax.compareTo(settings.invitationInterval.multipliedBy(2)) < 0) {
       section.refuse(
           section.isSet("invitation-age-max") ? "invitation-age-max" : "invitation-interval",
-          "an invitation would lapse before it is repeated",
-          "make invitation-age-max at least twice the interval");
+          "offers of free capacity would expire before they are renewed",
+          "set invitation-age-max to at least twice invitation-interval");
     }
     return settings;
   }
@@ -106,8 +106,10 @@ public record ScheduleSettings(
     if (idle.isPositive() && idle.compareTo(IDLE_LEAST) < 0) {
       section.refuse(
           "when-idle",
-          "guests.when-idle = " + idle.toMillis() + "ms is too short to tell a rest from a thought",
-          "at least 10s; 0s: the keyboard does not matter");
+          "guests.when-idle = "
+              + idle.toMillis()
+              + "ms is too short to detect that the owner has left",
+          "use at least 10s, or 0s to ignore keyboard activity");
     }
     GuestHours hours = section.parsed("hours", GuestHours::parse);
     return new GuestDoor.Rules(
@@ -124,7 +126,8 @@ public record ScheduleSettings(
       section.refuse(
           section.isSet("below-load") ? "below-load" : "above-load",
           "freeze.below-load = " + below + " must be lower than freeze.above-load = " + above,
-          "with a gap of two processes what is frozen stays so until there is room for it");
+          "leave a gap of about two processes' load, so that a resumed task is not frozen again at"
+              + " once");
       return FreezeRules.NEVER;
     }
     return new FreezeRules(

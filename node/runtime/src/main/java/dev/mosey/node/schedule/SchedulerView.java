@@ -132,7 +132,8 @@ public record SchedulerView(
   }
 
   private static WhyView.Candidate triedAnew(WhyView.Candidate could, long stoodStillMillis) {
-    String since = "; has not been given it for " + stoodStillMillis / 1_000 + " s: tried anew";
+    String since =
+        ", but the task has not started for " + stoodStillMillis / 1_000 + " s; retrying placement";
     return new WhyView.Candidate(could.node(), true, could.why() + since, false);
   }
 

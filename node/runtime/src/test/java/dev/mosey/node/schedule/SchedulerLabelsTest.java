@@ -65,7 +65,8 @@ class SchedulerLabelsTest {
     waits();
     assertThat(bench.placed()).isEmpty();
     Optional<String> why = bench.read(view -> view.hopeless(SPEC));
-    assertThat(why).contains(NodeReasons.missingLabel("ssd").text());
+    assertThat(why)
+        .contains("alpha: " + NodeReasons.missingLabel("ssd").text() + " (same for beta, gamma)");
     gammaBearsIt();
     why = bench.read(view -> view.hopeless(SPEC));
     assertThat(why).isEmpty();
@@ -86,7 +87,7 @@ class SchedulerLabelsTest {
     TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
     bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", answer.ref()));
     assertThat(answer.receiveMessage().failed())
-        .isEqualTo("beta has another C library (debian-glibc-2.41)");
+        .isEqualTo("beta has a different C library (debian-glibc-2.41)");
     bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", answer.ref()));
     assertThat(bench.move().target()).as("another build will do").isEqualTo(GAMMA);
   }

@@ -271,7 +271,7 @@ class SchedulerTest {
     assertThat(lines.getFirst().realisedGainSeconds()).isBetween(0.5 * 4, 2.0 * 4);
     assertThat(lines.getFirst().figures()).containsKey("watched_seconds");
     assertThat(bench.read(SchedulerView::metrics)).containsEntry("mosey_moves_judged_total", 1.0);
-    assertThat(bench.read(SchedulerView::movesPay)).startsWith("moves pay: ");
+    assertThat(bench.read(SchedulerView::movesPay)).startsWith("migrations saved ");
   }
 
   @Test
@@ -295,7 +295,8 @@ class SchedulerTest {
     assertThat(bench.read(SchedulerView::metrics))
         .containsEntry("mosey_moves_judged_total", 8.0)
         .containsEntry("mosey_moves_caution", 2.0);
-    assertThat(bench.read(SchedulerView::movesPay)).startsWith("moves have not paid lately");
+    assertThat(bench.read(SchedulerView::movesPay))
+        .startsWith("recent migrations saved less than predicted");
     assertThat(bench.read(SchedulerView::caution)).isGreaterThan(1);
 
     bench.scheduler.tell(
@@ -407,11 +408,11 @@ class SchedulerTest {
     record Case(int id, NodeName target, String message) {}
     for (Case wrong :
         List.of(
-            new Case(1, BETA, "it cannot move"),
-            new Case(2, BETA, "it starts or moves"),
+            new Case(1, BETA, "migration is off for this job"),
+            new Case(2, BETA, "the task is still starting or is already migrating"),
             new Case(3, ALPHA, "already"),
-            new Case(3, NodeName.of("delta"), "no member that answers"),
-            new Case(9, BETA, "it starts or moves already"))) {
+            new Case(3, NodeName.of("delta"), "delta is unreachable or not a cluster member"),
+            new Case(9, BETA, "the task is still starting or is already migrating"))) {
       bench.scheduler.tell(
           new Scheduler.Move(GuestSamples.id(wrong.id()), wrong.target(), "hand", answer.ref()));
       assertThat(answer.receiveMessage().failed()).contains(wrong.message());
@@ -497,7 +498,7 @@ class SchedulerTest {
     bench.leap(600_000);
     bench.pass(1_000);
     assertThat(bench.read(view -> view.moves(null, 1)).getFirst().outcome())
-        .contains("nothing has been heard");
+        .contains("timed out waiting for the result of the migration");
     assertThat(bench.read(SchedulerView::metrics)).containsEntry("mosey_moves_under_way", 0.0);
   }
 

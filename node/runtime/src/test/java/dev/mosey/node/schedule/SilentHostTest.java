@@ -89,7 +89,7 @@ class SilentHostTest {
     QueueHead head = head(7, 1, 50, 0);
     Map<NodeName, Integer> placed = Map.of();
     int second = 0;
-    while (!why(head).contains("tried anew")) {
+    while (!why(head).contains("retrying placement")) {
       assertThat(++second).isLessThan(14);
       bench.invite(BETA, second, 0, 4);
       queue(head);

@@ -14,6 +14,7 @@ import dev.mosey.protocol.api.WhyView.OfHome;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.load.LoadReport;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -83,7 +84,7 @@ final class Why {
       summary.append("; ").append(sentence(moves.getLast()));
     }
     if (stays != null) {
-      summary.append("; it stays: ").append(stays.sentence());
+      summary.append("; not migrating: ").append(stays.sentence());
     }
     return new WhyView(
         why.id(),
@@ -129,25 +130,37 @@ final class Why {
     return Math.abs(line.at().toEpochMilli() - move.at().toEpochMilli());
   }
 
-  /** {@code moved alpha -> gamma: gain 41 s predicted, 37 s realised, pause 18 ms}. */
+  /** {@code migrated from alpha to gamma: predicted gain 41 s, paused 18 ms}. */
   static String sentence(MoveView move) {
     List<String> parts = new ArrayList<>();
     if (move.predictedGainSeconds() != null && move.predictedGainSeconds() > 0) {
-      parts.add("gain " + seconds(move.predictedGainSeconds()) + " predicted");
+      parts.add("predicted gain " + seconds(move.predictedGainSeconds()));
     }
     if (move.realisedGainSeconds() != null) {
-      parts.add(seconds(move.realisedGainSeconds()) + " realised");
+      parts.add("actual gain " + seconds(move.realisedGainSeconds()));
     }
     if (move.pauseSeconds() != null) {
-      parts.add("pause " + Math.round(move.pauseSeconds() * 1_000) + " ms");
+      parts.add("paused " + Math.round(move.pauseSeconds() * 1_000) + " ms");
     }
-    String because = "balance".equals(move.reason()) ? "" : " (" + move.reason() + ")";
-    return "moved "
+    return "migrated from "
         + move.from()
-        + " -> "
+        + " to "
         + move.to()
-        + because
+        + trigger(move.reason())
         + (parts.isEmpty() ? "" : ": " + String.join(", ", parts));
+  }
+
+  /** Renders the reason field of the migration log; load balancing needs no remark. */
+  private static String trigger(String reason) {
+    return switch (reason) {
+      case "balance" -> "";
+      case "hand" -> " (manual)";
+      case "memory" -> " (low memory)";
+      case "files" -> " (to be near its files)";
+      case "owner" -> " (preempted)";
+      case null -> "";
+      default -> " (" + reason + ")";
+    };
   }
 
   private static String seconds(double seconds) {
@@ -174,7 +187,8 @@ final class Why {
           + capacity(why, nodes);
     }
     boolean isHeld = releasedWord(why.cause()).equals(Cause.HELD.word());
-    return job.id() + ": " + why.reason().text() + (isHeld ? "; release it with mosq release" : "");
+    String hint = isHeld ? "; run 'mosq release " + job.id() + "' to release it" : "";
+    return job.id() + ": " + why.reason().text() + hint;
   }
 
   private static String capacity(WhyWaiting why, List<Candidate> nodes) {
@@ -193,34 +207,53 @@ final class Why {
     return nodes.stream()
         .filter(node -> node.keptFor() != null)
         .findFirst()
-        .map(node -> "; on " + node.node() + " " + node.why())
+        .map(node -> "; on " + node.node() + ", " + node.why())
         .orElse("");
   }
 
   private static String runs(JobView job, Optional<HomeView.Loss> loss) {
     int moves = job.moves() == null ? 0 : job.moves().size();
-    String where = job.host() == null ? "" : " on " + job.host();
-    String moved = moves == 0 ? "" : ", after " + moves + (moves == 1 ? " move" : " moves");
-    String because = job.reason() == null ? "" : ": " + job.reason();
+    String moved =
+        moves == 0 ? "" : " after " + moves + (moves == 1 ? " migration" : " migrations");
+    // "was cancelled: cancelled" would repeat itself.
+    boolean repeats = job.cause() == Cause.CANCELLED && "cancelled".equals(job.state());
+    String because = job.reason() == null || repeats ? "" : ": " + job.reason();
     String then = loss.map(l -> "; " + then(job, l)).orElse("");
     String note = job.note() == null ? "" : "; " + job.note();
-    return job.id() + " is " + job.state() + where + moved + because + then + note;
+    return job.id() + " " + predicate(job) + moved + because + then + note;
+  }
+
+  /** Describes the state, the host and a failure's exit status: {@code failed on beta with ...}. */
+  private static String predicate(JobView job) {
+    String where = job.host() == null ? "" : " on " + job.host();
+    return switch (job.state()) {
+      case "done" -> "succeeded" + where;
+      case "failed" -> "failed" + where + status(job.exit());
+      case "cancelled", "lost" -> "was " + job.state() + where;
+      case "waiting" -> "is pending";
+      case "moving" -> "is migrating" + (job.host() == null ? "" : " (now" + where + ")");
+      case "unknown" -> "is in an unknown state" + where;
+      default -> "is " + job.state() + where;
+    };
+  }
+
+  private static String status(Exit exit) {
+    if (exit != null && exit.code() != null) {
+      return " with exit code " + exit.code();
+    }
+    return exit == null || exit.signal() == null ? "" : " with signal " + exit.signal();
   }
 
   private static String then(JobView job, HomeView.Loss loss) {
-    String again = loss.resumes() ? "goes on from its checkpoint" : "begins again";
-    String fate = loss.restarts() ? again : "is lost";
+    String again = loss.resumes() ? "resumes from its checkpoint" : "restarts";
+    String fate = loss.restarts() ? again : "is marked as lost";
     if (loss.atHome()) {
-      return "it is at its own home and needs no lease: if "
-          + job.home()
-          + " fails, it "
-          + fate
-          + " when "
-          + job.home()
-          + " is back";
+      return String.format(
+          "if %1$s fails, the task %2$s when %1$s is back (a task on its home node has no lease)",
+          job.home(), fate);
     }
     return String.format(
-        Locale.ROOT, "if its host is lost, it %s within %.0f s", fate, loss.seconds());
+        Locale.ROOT, "if its host fails, the task %s within %.0f s", fate, loss.seconds());
   }
 
   /** Of very many nodes those that come nearest: all would not fit into one answer. */
@@ -246,7 +279,7 @@ final class Why {
   static WhyView ofHome(WhyView first, Map<String, Double> figures) {
     long waiting = Math.round(figures.get("waiting"));
     String summary =
-        (waiting == 1 ? "1 task waits at " : waiting + " tasks wait at ")
+        (waiting == 1 ? "1 task pending on " : waiting + " tasks pending on ")
             + home(first)
             + ": "
             + first.summary()
@@ -292,7 +325,9 @@ final class Why {
     queues.forEach(
         queue -> queue.figures().forEach((name, value) -> figures.merge(name, value, Double::sum)));
     String nothing =
-        homes.incomplete().isEmpty() ? "nothing waits" : "nothing waits at the homes that answer";
+        homes.incomplete().isEmpty()
+            ? "no pending tasks"
+            : "no pending tasks on the reachable nodes";
     List<Candidate> first = queues.size() == 1 ? queues.getFirst().nodes() : null;
     return new WhyView(
         null,
@@ -319,7 +354,7 @@ final class Why {
                 new Candidate(
                     r.host().node().value(),
                     r.open() && r.running() < r.slots(),
-                    r.mode() + ", " + r.running() + " of " + r.slots() + " slots taken",
+                    r.mode() + ", " + r.running() + " of " + r.slots() + " slots in use",
                     false))
         .toList();
   }

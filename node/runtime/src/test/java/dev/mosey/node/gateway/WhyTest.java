@@ -37,26 +37,47 @@ class WhyTest {
   void aProcessAtItsOwnHomeBeginsAgainWhenItsHomeIsBack() {
     assertThat(why("alpha", new HomeView.Loss(true, true, false, 0)))
         .returns(
-            "alpha.1 is running on alpha; it is at its own home and needs no lease: if alpha fails,"
-                + " it begins again when alpha is back",
+            "alpha.1 is running on alpha; if alpha fails, the task restarts when alpha is back"
+                + " (a task on its home node has no lease)",
             WhyView::summary)
         .returns(null, WhyView::recoverySeconds);
     assertThat(why("alpha", new HomeView.Loss(true, true, true, 0)).summary())
-        .endsWith("it goes on from its checkpoint when alpha is back");
+        .contains("the task resumes from its checkpoint when alpha is back");
   }
 
   @Test
   void aGuestSaysWithinWhatTimeItIsRecoveredOrLost() {
     assertThat(why("beta", new HomeView.Loss(false, true, false, 10.4)))
         .returns(
-            "alpha.1 is running on beta; if its host is lost, it begins again within 10 s",
+            "alpha.1 is running on beta; if its host fails, the task restarts within 10 s",
             WhyView::summary)
         .returns(10.4, WhyView::recoverySeconds);
     assertThat(why("beta", new HomeView.Loss(false, false, false, 10)))
         .returns(
-            "alpha.1 is running on beta; if its host is lost, it is lost within 10 s",
+            "alpha.1 is running on beta; if its host fails, the task is marked as lost within 10 s",
             WhyView::summary)
         .returns(null, WhyView::recoverySeconds);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          "state":"done","exit":{"code":0}                | succeeded on beta
+          "state":"failed","exit":{"code":1}              | failed on beta with exit code 1
+          "state":"failed","exit":{"signal":9}            | failed on beta with signal 9
+          "state":"failed","reason":"time limit"          | failed on beta: time limit
+          "state":"cancelled","reason":"cancelled"        | was cancelled on beta
+          "state":"lost","reason":"beta was restarted"    | was lost on beta: beta was restarted
+          "state":"moving"                                | is migrating (now on beta)
+          "state":"unknown"                               | is in an unknown state on beta
+          """)
+  void describesEachStateWithAVerb(String fields, String expected) {
+    String json = "{\"id\":\"alpha.5\",\"host\":\"beta\"," + fields + "}";
+    JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
+    WhyView why = Why.of(job, Optional.empty(), Optional.empty(), List.of(), Optional.empty());
+    assertThat(why.summary()).isEqualTo("alpha.5 " + expected);
   }
 
   private static MoveView line(String from, String to, long at, Double realised) {
@@ -89,12 +110,15 @@ class WhyTest {
             null);
     WhyView.Stays stays =
         new WhyView.Stays(
-            "gain_too_small", "moving costs more than it would gain", "beta", Map.of());
+            "gain_too_small",
+            "the expected gain is too small for the cost of a migration",
+            "beta",
+            Map.of());
     WhyView whole = Why.with(moved, List.of(line("alpha", "gamma", 60_300, 37.4)), stays);
     assertThat(whole.summary())
         .endsWith(
-            "; moved alpha -> gamma: gain 41 s predicted, 37 s realised, pause 18 ms; it stays:"
-                + " moving costs more than it would gain");
+            "; migrated from alpha to gamma: predicted gain 41 s, actual gain 37 s, paused 18 ms;"
+                + " not migrating: the expected gain is too small for the cost of a migration");
     assertThat(whole.moves()).extracting(MoveView::realisedGainSeconds).containsExactly(null, 37.4);
     assertThat(whole.stays()).isEqualTo(stays);
   }
@@ -203,23 +227,23 @@ class WhyTest {
     WhyView why = queue(List.of(), atHome("alpha", 3, lacks, small));
     assertThat(why)
         .returns(
-            "3 tasks wait at alpha: alpha.7 is queued (beta: memory: 9 MiB wanted, 2 MiB free)",
+            "3 tasks pending on alpha: alpha.7 is queued (beta: memory: 9 MiB wanted, 2 MiB free)",
             WhyView::summary)
         .returns("queued", WhyView::reason)
         .returns(List.of(lacks, small), WhyView::nodes);
     assertThat(queue(List.of(), atHome("alpha", 1, lacks)).summary())
-        .isEqualTo("1 task waits at alpha: alpha.7 is queued (alpha: gpu: 1 wanted, 0 in all)");
+        .isEqualTo("1 task pending on alpha: alpha.7 is queued (alpha: gpu: 1 wanted, 0 in all)");
     Candidate free = new Candidate("gamma", true, "has room", false);
     assertThat(queue(List.of(), atHome("alpha", 1, lacks, free)).summary())
-        .isEqualTo("1 task waits at alpha: alpha.7 is queued");
+        .isEqualTo("1 task pending on alpha: alpha.7 is queued");
   }
 
   @Test
   void theQueuesOfAllHomesHaveALineEachAndWhoIsSilentIsNamed() {
     Candidate full = new Candidate("alpha", false, "its slot is taken", false);
     WhyView why = queue(List.of("gamma", "delta"), atHome("alpha", 2, full), atHome("beta", 1));
-    String alpha = "2 tasks wait at alpha: alpha.7 is queued (alpha: its slot is taken)";
-    String beta = "1 task waits at beta: beta.7 is held";
+    String alpha = "2 tasks pending on alpha: alpha.7 is queued (alpha: its slot is taken)";
+    String beta = "1 task pending on beta: beta.7 is held";
     assertThat(why.summary()).isEqualTo(alpha + "; " + beta);
     assertThat(why.homes())
         .containsExactly(
@@ -228,15 +252,15 @@ class WhyTest {
     assertThat(why.incomplete()).containsExactly("delta", "gamma");
     assertThat(why.figures()).isEqualTo(Map.of("waiting", 3.0, "startable", 2.0));
     assertThat(why.nodes())
-        .containsExactly(new Candidate("delta", true, "open, 0 of 2 slots taken", false));
+        .containsExactly(new Candidate("delta", true, "open, 0 of 2 slots in use", false));
   }
 
   @Test
   void anEmptyQueueIsOnlySaidOfTheHomesThatAnswer() {
     assertThat(queue(List.of()))
-        .returns("nothing waits", WhyView::summary)
+        .returns("no pending tasks", WhyView::summary)
         .returns("empty", WhyView::reason);
     assertThat(queue(List.of("gamma")).summary())
-        .isEqualTo("nothing waits at the homes that answer");
+        .isEqualTo("no pending tasks on the reachable nodes");
   }
 }

@@ -226,7 +226,7 @@ public record TaskState(
   }
 
   /** Whether the present incarnation was handed over by a migration, not started from the queue. */
-  private boolean cameByMove() {
+  public boolean cameByMove() {
     return phase == Phase.PLACED
         && !moves.isEmpty()
         && moves.getLast().atMillis() >= sinceMillis

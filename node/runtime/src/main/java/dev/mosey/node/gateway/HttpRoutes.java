@@ -39,7 +39,9 @@ final class HttpRoutes {
     GatewaySettings settings = parts.settings();
     Health health = health(asking, parts);
     EventStream stream = events(system, parts, everywhere, api);
-    Metrics metrics = new Metrics(asking, parts, api, health, () -> books(asking), stream::metrics);
+    RequestTimer timer = new RequestTimer(api);
+    Metrics metrics =
+        new Metrics(asking, parts, api, timer, health, () -> books(asking), stream::metrics);
     return new HttpServer(
         system,
         new HttpServer.Settings(settings.bodyBytesMax(), settings.bodyTimeout()),
@@ -48,6 +50,7 @@ final class HttpRoutes {
         new HttpServer.Routes(
             api,
             access(parts, everywhere, jobs, api, blocking),
+            timer,
             new Uploads(system, parts.blobs(), blocking),
             attached(asking, parts, everywhere, jobs, api),
             pages(health, metrics),

@@ -77,6 +77,7 @@ final class HttpServer {
    *
    * @param api below {@code /mosey/v1}
    * @param access lets people's requests to it pass, or not
+   * @param timer measures the duration of API requests
    * @param uploads of blobs
    * @param attached the streams of attached programs
    * @param pages by exact path, to be read by anyone who may
@@ -87,6 +88,7 @@ final class HttpServer {
   record Routes(
       Api api,
       AccessCheck access,
+      RequestTimer timer,
       Uploads uploads,
       AttachedApi attached,
       Map<String, Supplier<CompletionStage<HttpResponse>>> pages,
@@ -211,10 +213,7 @@ final class HttpServer {
     routes.api().checkQuery(parsed);
     return taken.lines() == null
         ? answer(who, parsed)
-        : routes
-            .access()
-            .handle(who, SubmitApi.withLines(parsed, taken.lines()))
-            .thenApply(HttpServer::json);
+        : handle(who, SubmitApi.withLines(parsed, taken.lines())).thenApply(HttpServer::json);
   }
 
   /**
@@ -333,11 +332,13 @@ final class HttpServer {
             && request.path().size() == 3
             && Set.of("output", "file").contains(request.path().get(2));
     routes.api().checkQuery(request);
-    return routes
-        .access()
-        .handle(who, request)
+    return handle(who, request)
         .thenApply(
             response -> output && response.status() == 200 ? output(response) : json(response));
+  }
+
+  private CompletableFuture<ApiResponse> handle(Asker who, ApiRequest request) {
+    return routes.timer().time(request, () -> routes.access().handle(who, request));
   }
 
   private ApiException unread(Throwable failure) {

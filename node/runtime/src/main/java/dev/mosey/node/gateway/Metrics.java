@@ -19,6 +19,7 @@ final class Metrics {
   private final Asking asking;
   private final Gateway.Parts parts;
   private final Api api;
+  private final RequestTimer requests;
   private final Health health;
   private final Supplier<CompletableFuture<Home.Condition>> books;
   private final Supplier<Map<String, Double>> more;
@@ -28,12 +29,14 @@ final class Metrics {
       Asking asking,
       Gateway.Parts parts,
       Api api,
+      RequestTimer requests,
       Health health,
       Supplier<CompletableFuture<Home.Condition>> books,
       Supplier<Map<String, Double>> more) {
     this.asking = asking.timeout().compareTo(PATIENCE) < 0 ? asking : asking.within(PATIENCE);
     this.parts = parts;
     this.api = api;
+    this.requests = requests;
     this.health = health;
     this.books = books;
     this.more = more;
@@ -52,13 +55,18 @@ final class Metrics {
                 values.put(
                     PrometheusText.with("mosey_requests_total", "entry", entry), (double) count));
     values.putAll(more.get());
+    values.putAll(requests.samples());
+    values.putAll(JvmMetrics.sample());
     CompletableFuture<Map<String, Double>> loads = asking.loads(view -> Map.copyOf(view.metrics()));
     CompletableFuture<Map<String, Double>> scheduler =
         asking.scheduler(view -> Map.copyOf(view.metrics()));
     CompletableFuture<Map<String, Double>> home = asking.home(view -> Map.copyOf(view.metrics()));
+    CompletableFuture<Map<String, Double>> latencies =
+        asking.ask(asking.actors().home(), Home.GetLatencies::new);
     return orNothing(loads)
         .thenCombine(orNothing(scheduler), Metrics::together)
         .thenCombine(orNothing(home), Metrics::together)
+        .thenCombine(orNothing(latencies), Metrics::together)
         .thenCombine(orNothing(condition()), Metrics::together)
         .thenApply(figures -> PrometheusText.render(together(values, figures)));
   }

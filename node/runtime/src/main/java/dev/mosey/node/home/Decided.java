@@ -41,6 +41,11 @@ record Decided(
     return record == null;
   }
 
+  /** Whether the batch has an event of this job. */
+  boolean changes(long job) {
+    return turn.events().stream().anyMatch(event -> event.job() == job);
+  }
+
   Optional<QueueChanged> queueChanged() {
     return turn.effects().stream()
         .filter(QueueChanged.class::isInstance)

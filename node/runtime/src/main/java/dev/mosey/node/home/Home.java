@@ -99,6 +99,9 @@ public final class Home {
   /** Answered as soon as the books are open. */
   public record WhenOpen(ActorRef<BooksId> replyTo) implements Command {}
 
+  /** Requests the samples of the home's latency histograms, keyed by series. Answered at once. */
+  public record GetLatencies(ActorRef<Map<String, Double>> replyTo) implements Command {}
+
   /** How the books are, answered at once, whatever goes on. */
   public record Inspect(ActorRef<Condition> replyTo) implements Command {}
 

@@ -1,12 +1,14 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.config.HomeSettings;
+import dev.mosey.node.metrics.Histogram;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
 import dev.mosey.policy.home.Effect.QueueChanged;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.HomeMachine;
+import dev.mosey.policy.home.Job;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
@@ -77,6 +79,26 @@ final class HomeActor {
   private final EffectRunner effects;
   private final Sweeper sweeper;
   private final ExportPlacements placements = new ExportPlacements();
+  private final TaskLog taskLog = new TaskLog();
+  private final Histogram commitDuration =
+      Histogram.forShortOperations("mosey_journal_commit_duration_seconds", "");
+  private final Histogram queueWait =
+      new Histogram(
+          "mosey_task_queue_wait_seconds",
+          "",
+          0.01,
+          0.05,
+          0.25,
+          1,
+          5,
+          15,
+          60,
+          300,
+          900,
+          3_600,
+          14_400,
+          86_400);
+  private long commitStartNanos;
   private ActorRef<BooksReplica.Command> replica;
   private boolean replicaHasBooks;
   private final List<Consumer<Home.Queue>> observers = new ArrayList<>();
@@ -201,6 +223,7 @@ final class HomeActor {
               .tell(
                   new Home.Condition(
                       opened && phase == Phase.OPEN, phase == Phase.CLOSING, pending.size(), lag));
+      case Home.GetLatencies get -> get.replyTo().tell(latencies());
       case Home.WhenOpen when -> onWhenOpen(when.replyTo());
       case Home.Stop stop -> onStop(stop.replyTo());
       case Home.Tick tick -> onTick();
@@ -225,6 +248,12 @@ final class HomeActor {
     }
     next();
     return Behaviors.same();
+  }
+
+  private Map<String, Double> latencies() {
+    Map<String, Double> samples = new TreeMap<>(commitDuration.samples());
+    samples.putAll(queueWait.samples());
+    return samples;
   }
 
   /** What is known of the cluster, and outlasts an opening. */
@@ -331,8 +360,18 @@ final class HomeActor {
     withholding.look(parts.bootClock().millis());
     effects.tick(projected >= given);
     early.look();
+    taskLog.closeWindows(now, this::isJobFinished);
     surveyWanted |= sweeper.isDue();
     publishHeard();
+  }
+
+  private boolean isJobFinished(long number) {
+    if (state == null) {
+      return false;
+    }
+    Job job = state.books().job(number);
+    // A batch that is not yet durable may have finished the job, and its lines are still to come.
+    return job == null || (job.isEnded() && (decided == null || !decided.changes(number)));
   }
 
   private void onProjected(long position) {
@@ -357,7 +396,9 @@ final class HomeActor {
     state = done.state();
     lastRecord = done.lastRecord();
     state.projected(projected);
-    state.opened(new HomeMachine(state.books(), parts.leaseRules(), parts.rules(), parts.now()));
+    state.opened(
+        new HomeMachine(state.books(), parts.leaseRules(), parts.rules(), parts.now()),
+        parts.wallClock());
     tellMachine();
     OutputStart.all(state.books()).forEach(this::begins);
     intake.knowsAll();
@@ -425,6 +466,7 @@ final class HomeActor {
       context.getSelf().tell(new Home.Written(batches));
     } else {
       lastRecord++;
+      commitStartNanos = System.nanoTime();
       entity.tell(new BooksEntity.Write(batches, decided.record()));
     }
   }
@@ -442,6 +484,9 @@ final class HomeActor {
     lag = state.lag();
     if (!done.isWritten()) {
       patience = settings.reopenLeast();
+      commitDuration.observeSince(commitStartNanos);
+      state.takeQueueWaits().forEach(queueWait::observe);
+      taskLog.write(state.takeLogEntries(), parts.bootClock().millis());
     }
     for (HistoryRow row : done.rows()) {
       intake.ended(row.id());
@@ -591,6 +636,7 @@ final class HomeActor {
       projection.close();
       intake.close();
       sweeper.close();
+      taskLog.close();
     }
     return Behaviors.same();
   }

@@ -6,10 +6,12 @@ import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.NodeName;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.DoubleStream;
 
 /**
  * The state of the persistent entity: the books in memory, and the rows that the history has not
@@ -27,6 +29,8 @@ final class PersistentHomeState {
   private final TreeMap<Long, List<HistoryRow>> unprojected = new TreeMap<>();
   private final RowWriter rowWriter;
   private final NewsWriter newsWriter;
+  private final List<TaskLogEntry> logEntries = new ArrayList<>();
+  private QueueWaitTracker queueWaits;
   private HomeMachine machine;
   private BooksRecord turned;
   private int unprojectedRows;
@@ -70,8 +74,9 @@ final class PersistentHomeState {
   }
 
   /** From here on the books change by turns. */
-  void opened(HomeMachine round) {
+  void opened(HomeMachine round, InstantSource wallClock) {
     machine = round;
+    queueWaits = new QueueWaitTracker(books, wallClock::millis);
     rowWriter.write(true);
     rowWriter.measureWith(round.view());
   }
@@ -81,12 +86,26 @@ final class PersistentHomeState {
     rowWriter.before(event);
     if (machine != null) {
       newsWriter.before(event);
+      queueWaits.before(event);
+      TaskLogEntries.of(event, books).ifPresent(logEntries::add);
     }
   }
 
   /** What the last turn has to tell, once it is on the disk. */
   List<EventView> news() {
     return newsWriter.take();
+  }
+
+  /** Returns the log entries since the last call. They must not be logged before the commit. */
+  List<TaskLogEntry> takeLogEntries() {
+    List<TaskLogEntry> taken = List.copyOf(logEntries);
+    logEntries.clear();
+    return taken;
+  }
+
+  /** Returns the queue waits, in seconds, of the tasks that were placed since the last call. */
+  DoubleStream takeQueueWaits() {
+    return queueWaits.take();
   }
 
   HomeMachine machine() {

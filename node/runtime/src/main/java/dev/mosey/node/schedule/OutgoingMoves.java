@@ -4,6 +4,7 @@ import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.Phase;
+import dev.mosey.node.metrics.Histogram;
 import dev.mosey.node.schedule.KeptMode.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
@@ -86,6 +87,22 @@ final class OutgoingMoves {
   private long failed;
   private long rounds;
   private double pauseSeconds;
+  private final Histogram downtime =
+      new Histogram(
+          "mosey_migration_downtime_seconds",
+          "",
+          0.01,
+          0.025,
+          0.05,
+          0.1,
+          0.25,
+          0.5,
+          1,
+          2.5,
+          5,
+          15,
+          60,
+          300);
   private long leftForMemoryAtMillis = -PRESSURE_MILLIS;
 
   /**
@@ -396,6 +413,7 @@ final class OutgoingMoves {
       done++;
       leftForMemoryAtMillis = ended.forMemory() ? now.boot() : leftForMemoryAtMillis;
       pauseSeconds += outcome.pauseMillis() / 1_000;
+      downtime.observe(outcome.pauseMillis() / 1_000);
       processes.succeeded(outcome.id());
       targets.succeeded(departure.target());
       declining.succeeded(departure.target());
@@ -547,6 +565,7 @@ final class OutgoingMoves {
     metrics.put("mosey_moves_failed_total", (double) failed);
     metrics.put("mosey_moves_under_way", (double) moving.size());
     metrics.put("mosey_move_pause_seconds_total", pauseSeconds);
+    metrics.putAll(downtime.samples());
     links.forEach(
         (node, link) -> {
           metrics.put(

@@ -91,10 +91,14 @@ final class GatewayIT {
             "\nmosey_ready 1\n",
             "\nmosey_books_open 1\n",
             "\nmosey_tasks{state=\"waiting\"} 0\n",
-            "\nmosey_requests_total{entry=\"GET jobs/*/wait\"} 1\n")
-        .doesNotContain("Not described");
+            "\nmosey_requests_total{entry=\"GET jobs/*/wait\"} 1\n",
+            "\nmosey_http_request_duration_seconds_count{entry=\"POST jobs\"} 1\n",
+            "\nmosey_task_queue_wait_seconds_count ",
+            "\nmosey_migration_downtime_seconds_count 0\n",
+            "\njvm_memory_used_bytes{area=\"heap\"} ")
+        .doesNotContain("Not described", "_count{entry=\"GET jobs/*/wait\"}");
     assertThat(metrics.text().lines().filter(line -> !line.startsWith("#")))
-        .allMatch(line -> line.startsWith("mosey_"));
+        .allMatch(line -> line.matches("(mosey|jvm|process)_.*"));
 
     boolean there = isOnPath("promtool");
     assumeTrue(there || System.getenv("MOSEY_NO_SKIP") != null, "promtool is not installed");

@@ -386,6 +386,22 @@ class SchedulerTest {
   }
 
   @Test
+  void recordsTheDowntimeOfAMigration() {
+    bench.members(0, 5, 0);
+    bench.guests(GuestSamples.running(1, 0, WALL));
+    TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();
+    bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), BETA, "hand", answer.ref()));
+    MoveOut move = bench.move();
+    move.replyTo().tell(done(move));
+    double seconds = answer.receiveMessage().pauseMillis() / 1_000;
+
+    assertThat(seconds).isPositive();
+    assertThat(bench.read(SchedulerView::metrics))
+        .containsEntry("mosey_migration_downtime_seconds_count", 1.0)
+        .containsEntry("mosey_migration_downtime_seconds_sum", seconds);
+  }
+
+  @Test
   void movesByHandToTheBestOtherNode() {
     bench.members(0, 5, 0.5);
     bench.guests(GuestSamples.running(1, 0, WALL));

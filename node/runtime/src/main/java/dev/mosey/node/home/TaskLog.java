@@ -1,0 +1,93 @@
+package dev.mosey.node.home;
+
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.job.Cause;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Writes task transitions to the home's log. {@link HomeActor} calls it once the events are
+ * durable. Lines with the same job, event and cause are rate-limited, so that a large array cannot
+ * flood the log: the excess goes to DEBUG and is counted in a summary line.
+ */
+final class TaskLog {
+  static final long WINDOW_MILLIS = 10 * 60_000;
+  static final int INFO_LINES_MAX = 10;
+
+  /** High enough to name every task that ran on a large host when that host is lost. */
+  static final int WARN_LINES_MAX = 256;
+
+  private static final Logger LOG = LoggerFactory.getLogger(TaskLog.class);
+
+  private record Key(JobId job, String event, Cause cause, Level level) {}
+
+  private static final class Window {
+    private final long startMillis;
+    private int written;
+    private long suppressed;
+
+    Window(long startMillis) {
+      this.startMillis = startMillis;
+    }
+  }
+
+  private final Map<Key, Window> windows = new LinkedHashMap<>();
+
+  /** Logs the entries of one committed batch. The time is that of the boot clock. */
+  void write(List<TaskLogEntry> entries, long nowMillis) {
+    for (TaskLogEntry entry : entries) {
+      boolean keepsLevel = entry.level() == Level.DEBUG || tryAcquire(entry, nowMillis);
+      LOG.atLevel(keepsLevel ? entry.level() : Level.DEBUG).log(entry::format);
+    }
+  }
+
+  private boolean tryAcquire(TaskLogEntry entry, long nowMillis) {
+    Key key = new Key(entry.task().jobId(), entry.event(), entry.cause(), entry.level());
+    Window window = windows.computeIfAbsent(key, unused -> new Window(nowMillis));
+    if (window.written < (entry.level() == Level.WARN ? WARN_LINES_MAX : INFO_LINES_MAX)) {
+      window.written++;
+      return true;
+    }
+    window.suppressed++;
+    return false;
+  }
+
+  /** Closes the windows that have expired or whose job has finished, and logs their summaries. */
+  void closeWindows(long nowMillis, LongPredicate isJobFinished) {
+    Iterator<Map.Entry<Key, Window>> open = windows.entrySet().iterator();
+    while (open.hasNext()) {
+      Map.Entry<Key, Window> next = open.next();
+      Key key = next.getKey();
+      Window window = next.getValue();
+      if (nowMillis - window.startMillis >= WINDOW_MILLIS
+          || isJobFinished.test(key.job().number())) {
+        summarise(key, window);
+        open.remove();
+      }
+    }
+  }
+
+  /** Logs the outstanding summaries when the home stops. */
+  void close() {
+    windows.forEach(TaskLog::summarise);
+    windows.clear();
+  }
+
+  private static void summarise(Key key, Window window) {
+    if (window.suppressed > 0) {
+      LOG.atLevel(key.level())
+          .log(
+              "event=task-lines-suppressed job={} kind={} lines={}{}",
+              key.job(),
+              key.event(),
+              window.suppressed,
+              key.cause() == null ? "" : " cause=" + key.cause().word());
+    }
+  }
+}

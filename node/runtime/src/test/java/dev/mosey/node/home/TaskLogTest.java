@@ -1,0 +1,68 @@
+package dev.mosey.node.home;
+
+import static dev.mosey.node.home.TestHome.ALPHA;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
+
+class TaskLogTest {
+  private final CapturedTaskLog captured = new CapturedTaskLog();
+  private final TaskLog log = new TaskLog();
+
+  @AfterEach
+  void stopCapturing() {
+    captured.close();
+  }
+
+  private static List<TaskLogEntry> entries(long job, int count, Level level, Cause cause) {
+    return IntStream.range(0, count)
+        .mapToObj(index -> new ProcessId(ALPHA, job, index))
+        .map(task -> new TaskLogEntry(level, "task-requeued", task, 1, 0, null, null, cause, null))
+        .toList();
+  }
+
+  @Test
+  void aHundredThousandFailuresAreTenLinesAndASummary() {
+    log.write(entries(1, 100_000, Level.INFO, Cause.FAILED), 0);
+    log.closeWindows(1, job -> false);
+    assertThat(captured.lines()).hasSize(10);
+
+    log.closeWindows(2, job -> job == 1);
+    log.close();
+    assertThat(captured.lines())
+        .hasSize(11)
+        .endsWith(
+            "INFO event=task-lines-suppressed job=alpha.1 kind=task-requeued lines=99990"
+                + " cause=failed");
+  }
+
+  @Test
+  void aFloodHidesNeitherOtherJobsNorOtherCauses() {
+    log.write(entries(1, 50, Level.INFO, Cause.FAILED), 0);
+    log.write(entries(2, 1, Level.INFO, Cause.FAILED), 0);
+    log.write(entries(1, 1, Level.INFO, Cause.FROZEN), 0);
+
+    assertThat(captured.lines())
+        .endsWith(
+            "INFO event=task-requeued task=alpha.2.0 cause=failed",
+            "INFO event=task-requeued task=alpha.1.0 cause=frozen");
+  }
+
+  @Test
+  void loggingResumesAfterTheWindowAndStoppingReportsTheRest() {
+    log.write(entries(1, 300, Level.WARN, Cause.LEASE_EXPIRED), 0);
+    log.closeWindows(TaskLog.WINDOW_MILLIS, job -> false);
+    log.write(entries(1, 257, Level.WARN, Cause.LEASE_EXPIRED), TaskLog.WINDOW_MILLIS);
+    log.close();
+
+    assertThat(captured.lines()).hasSize(2 * 257);
+    assertThat(captured.lines().get(256)).startsWith("WARN ").contains(" lines=44 ");
+    assertThat(captured.lines().getLast()).contains(" lines=1 ");
+  }
+}

@@ -50,7 +50,7 @@ public final class BooksSerializer extends SerializerWithStringManifest
         return type.getKey();
       }
     }
-    throw new IllegalArgumentException("not of a home's journal: " + value.getClass());
+    throw new IllegalArgumentException("not a journal record or snapshot: " + value.getClass());
   }
 
   @Override
@@ -58,7 +58,7 @@ public final class BooksSerializer extends SerializerWithStringManifest
     try {
       return WRITER.writeValueAsBytes(value);
     } catch (IOException e) {
-      throw new IllegalArgumentException("can't be written to the journal: " + value, e);
+      throw new IllegalArgumentException("cannot serialise for the journal: " + value, e);
     }
   }
 
@@ -87,13 +87,14 @@ public final class BooksSerializer extends SerializerWithStringManifest
         throw newer(value.getValue());
       }
       throw (NotSerializableException)
-          new NotSerializableException("unreadable " + manifest + ": " + e.getMessage())
+          new NotSerializableException(
+                  "cannot read journal entry of type " + manifest + ": " + e.getMessage())
               .initCause(e);
     }
   }
 
   private static NotSerializableException newer(Object what) {
     return new NotSerializableException(
-        "the journal holds '" + what + "', which a newer version of this program wrote");
+        "cannot read '" + what + "' in the journal: written by a newer version of Mosey");
   }
 }

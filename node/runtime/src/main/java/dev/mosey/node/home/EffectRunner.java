@@ -181,7 +181,7 @@ final class EffectRunner {
             early.settle(what.process(), copied.files() ? what.files() : null);
           } catch (RuntimeException bug) {
             LOG.error("event=not-delivered id={}", what.process(), bug);
-            copied = new OutputCopies.Copied("its output was not copied: " + bug, false);
+            copied = new OutputCopies.Copied("cannot copy the output: " + bug, false);
           }
           learnt.accept(
               new BooksCommand.Delivered(
@@ -225,7 +225,7 @@ final class EffectRunner {
   /** Why it can't be read, or null; trouble that may pass is none. */
   private String damage(Blob blob) {
     if (!parts.blobs().has(blob.sha256())) {
-      return "it is not there any more";
+      return "the file is missing from the data directory";
     }
     try {
       parts.blobs().verify(blob.sha256());

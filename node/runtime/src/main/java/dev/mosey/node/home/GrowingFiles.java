@@ -164,7 +164,7 @@ final class GrowingFiles {
       }
       return failures.isEmpty()
           ? null
-          : "its output was not written to " + String.join(", nor to ", failures);
+          : "cannot write the output to " + String.join("; cannot write to ", failures);
     }
 
     private boolean appends() {
@@ -216,7 +216,7 @@ final class GrowingFiles {
 
     private void refuseLoss(boolean truncated, long kept) throws IOException {
       if (isOver && truncated) {
-        throw new IOException("its home had no room for more than the first " + kept + " bytes");
+        throw new IOException("the home node had space for only the first " + kept + " bytes");
       }
     }
 

@@ -66,7 +66,7 @@ public record HistoryRow(
       boolean open = view.files() != null || view.notice() != null;
       return new HistoryStore.Entry(id, endedAtMillis, MAPPER.writeValueAsBytes(view), open);
     } catch (IOException e) {
-      throw new IllegalArgumentException("can't be written to the history: " + view, e);
+      throw new IllegalArgumentException("cannot serialise for the history: " + view, e);
     }
   }
 
@@ -79,7 +79,7 @@ public record HistoryRow(
     try {
       return MAPPER.readValue(entry.content(), JobView.class);
     } catch (IOException e) {
-      throw new IllegalArgumentException("unreadable history of " + entry.process(), e);
+      throw new IllegalArgumentException("cannot read the history entry of " + entry.process(), e);
     }
   }
 

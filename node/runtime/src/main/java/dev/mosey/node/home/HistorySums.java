@@ -138,7 +138,8 @@ public final class HistorySums {
         }
         return array ? fields : fields.single();
       } catch (IOException e) {
-        throw new IllegalArgumentException("unreadable history of " + entry.process(), e);
+        throw new IllegalArgumentException(
+            "cannot read the history entry of " + entry.process(), e);
       }
     }
 
@@ -149,7 +150,7 @@ public final class HistorySums {
         task(state, row.getLongValue());
       }
       if (row.currentToken() != JsonToken.END_OBJECT) {
-        throw new IOException("tasks by state were expected");
+        throw new IOException("expected task counts by state");
       }
     }
 
@@ -259,7 +260,7 @@ public final class HistorySums {
         case "home" -> home.value();
         case "month" -> date(endedAtMillis).substring(0, MONTH);
         case "day" -> date(endedAtMillis);
-        default -> throw new IllegalArgumentException("nothing can be summed by '" + key + "'");
+        default -> throw new IllegalArgumentException("cannot group the history by '" + key + "'");
       };
     }
 

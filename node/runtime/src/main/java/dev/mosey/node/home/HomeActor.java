@@ -309,20 +309,25 @@ final class HomeActor {
 
   private BooksReply.Refused busy() {
     return new BooksReply.Refused(
-        "busy", "the home is busy: " + pending.size() + " requests wait", "try again");
+        "busy",
+        "node " + parts.name() + " is overloaded: " + pending.size() + " requests are queued",
+        "try again later");
   }
 
   private BooksReply.Refused objection(BooksCommand command) {
     if (phase == Phase.CLOSING) {
-      return new BooksReply.Refused("closing", "the node is shutting down", "ask another node");
+      return new BooksReply.Refused(
+          "closing",
+          "node " + parts.name() + " is shutting down",
+          "use another node, or try again after the restart");
     }
     boolean newWork =
         command instanceof BooksCommand.Submit || command instanceof BooksCommand.Retry;
     if (newWork && !parts.space().admitsNewWork()) {
       return new BooksReply.Refused(
           "full",
-          "the disk of " + parts.name() + " is full: it takes no new jobs",
-          "free some space there, or submit to another node");
+          "node " + parts.name() + " cannot accept new jobs: its disk is full",
+          "free disk space on that node, or submit to another node");
     }
     return null;
   }
@@ -564,9 +569,7 @@ final class HomeActor {
     if (reopened) {
       // What the failed write left on the disk after all was told to nobody.
       Instant now = Instant.ofEpochMilli(parts.now().epochMillis());
-      tell(
-          List.of(
-              EventView.reread(now, parts.name().value(), "the job records were opened again")));
+      tell(List.of(EventView.reread(now, parts.name().value(), "the job records were reopened")));
     }
     reopened = true;
     queueWanted = true;
@@ -594,7 +597,11 @@ final class HomeActor {
             .replyTo()
             .tell(
                 new BooksReply.Refused(
-                    "internal", "the home failed to decide this; its log says why", null));
+                    "internal",
+                    "internal error on node "
+                        + parts.name()
+                        + "; see event=batch-failed in its log",
+                    null));
       }
       inFlight = null;
     } else if (opened) {

@@ -151,7 +151,7 @@ public final class JobHistory {
     try {
       return Integer.parseUnsignedInt(after.substring(UNWRITTEN.length()));
     } catch (NumberFormatException malformed) {
-      throw new IllegalArgumentException("'" + after + "' is no place in the history", malformed);
+      throw new IllegalArgumentException("invalid history cursor '" + after + "'", malformed);
     }
   }
 

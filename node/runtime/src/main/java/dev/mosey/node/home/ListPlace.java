@@ -66,7 +66,7 @@ record ListPlace(int waits, int priority, double share, long rank, long job, int
     } catch (NumberFormatException malformed) {
       // Said below.
     }
-    throw new IllegalArgumentException("'" + text + "' is not a place in a list");
+    throw new IllegalArgumentException("invalid list cursor '" + text + "'");
   }
 
   @Override

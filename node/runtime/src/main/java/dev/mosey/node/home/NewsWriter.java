@@ -107,7 +107,8 @@ final class NewsWriter {
   private void cleared(BooksEvent.Cleared e) {
     Job job = books.job(e.job());
     if (job != null && job.heldBack().contains(e.task())) {
-      String reason = "released: a node that it ran on was cut off, not lost";
+      String reason =
+          "released: a host that seemed to have died under the task was only unreachable";
       changed(e.job(), e.at(), reason, "waiting", List.of(Run.of(e.task())));
     }
   }

@@ -88,7 +88,7 @@ final class Notices implements AutoCloseable {
       }
       if (failure != null) {
         LOG.warn("event=not-notified job={} why=\"{}\"", job.id(), failure);
-        String note = "its --notify failed: " + failure;
+        String note = "--notify failed: " + failure;
         told = told.left(job.note() == null ? note : job.note() + "; " + note, job.files(), null);
       }
     } catch (InterruptedException closing) {
@@ -130,7 +130,7 @@ final class Notices implements AutoCloseable {
               .POST(HttpRequest.BodyPublishers.ofByteArray(Json.bytes(job)))
               .build();
       int status = client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
-      return status / 100 == WELL ? null : "it answered " + status;
+      return status / 100 == WELL ? null : "the webhook returned HTTP status " + status;
     } finally {
       client.shutdownNow();
     }
@@ -154,9 +154,11 @@ final class Notices implements AutoCloseable {
     Process process = builder.start();
     try {
       if (!process.waitFor(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
-        return "it took longer than " + settings.timeout().toSeconds() + " s";
+        return "the command timed out after " + settings.timeout().toSeconds() + " s";
       }
-      return process.exitValue() == 0 ? null : "it ended with " + process.exitValue();
+      return process.exitValue() == 0
+          ? null
+          : "the command exited with code " + process.exitValue();
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();

@@ -123,7 +123,7 @@ final class OutputCopies {
                 row.env()));
     String note = joined(joined(row.view().note(), copied.failure), lost(row));
     if (note != null && row.id().isElement()) {
-      ofArrays.putIfAbsent(row.id().jobId(), "of " + row.id() + ": " + note);
+      ofArrays.putIfAbsent(row.id().jobId(), "task " + row.id() + ": " + note);
     }
     // What was not put in its place is kept until it is asked for.
     return row.left(note, copied.files ? null : row.view().files(), row.view().notice());
@@ -145,9 +145,8 @@ final class OutputCopies {
     boolean stdout = isCut(row.id(), OutputStore.STDOUT) && row.stdoutFile() == null;
     boolean stderr = isCut(row.id(), OutputStore.STDERR) && row.stderrFile() == null;
     return stdout || stderr
-        ? "it wrote more to its standard "
-            + (stdout && stderr ? "output and error" : stdout ? "output" : "error")
-            + " than is kept; --stdout and --stderr bring all of it to files"
+        ? (stdout && stderr ? "stdout and stderr were" : stdout ? "stdout was" : "stderr was")
+            + " truncated; use --stdout and --stderr to write the complete output to files"
         : null;
   }
 
@@ -170,14 +169,14 @@ final class OutputCopies {
       return null;
     } catch (IOException | RuntimeException e) {
       LOG.warn("event=files-not-copied id={} to={} why=\"{}\"", row.id(), directory, e.toString());
-      return "its files were not put into "
+      return "cannot copy the result files to "
           + directory
           + ": "
           + which(directory, e)
           + reason(e)
-          + "; mosq logs "
+          + "; run 'mosq logs "
           + row.id()
-          + " --to DIR brings them";
+          + " --to DIR' to fetch them";
     }
   }
 
@@ -204,7 +203,7 @@ final class OutputCopies {
     }
     return failures.isEmpty()
         ? null
-        : "its output was not copied to " + String.join(", nor to ", failures);
+        : "cannot copy the output to " + String.join("; cannot copy to ", failures);
   }
 
   static String nameOf(String pattern, ProcessId id) {
@@ -288,7 +287,7 @@ final class OutputCopies {
     Path target = followed(user, name);
     if (isThere(target) && !Files.isRegularFile(target) && !target.equals(NOTHING)) {
       // A pipe without a reader would hold up everybody's history.
-      String what = Files.isDirectory(target) ? "it is a directory" : "it is no file";
+      String what = Files.isDirectory(target) ? "is a directory" : "not a regular file";
       throw new FileSystemException(name.toString(), null, what);
     }
     return target;
@@ -335,10 +334,11 @@ final class OutputCopies {
     Path file = name;
     for (int links = 0; Files.isSymbolicLink(file); links++) {
       if (links == LINKS_MAX) {
-        throw new FileSystemException(name.toString(), null, "its links lead nowhere");
+        throw new FileSystemException(name.toString(), null, "too many levels of symbolic links");
       }
       if (isPlanted(user, file)) {
-        throw new FileSystemException(name.toString(), null, "it is somebody else's link");
+        throw new FileSystemException(
+            name.toString(), null, "refusing to follow another user's symbolic link");
       }
       file = file.resolveSibling(Files.readSymbolicLink(file));
     }
@@ -381,8 +381,8 @@ final class OutputCopies {
 
   static String reason(Exception failure) {
     return switch (failure) {
-      case NoSuchFileException none -> "there is no such directory";
-      case AccessDeniedException denied -> "it may not be written";
+      case NoSuchFileException none -> "no such directory";
+      case AccessDeniedException denied -> "permission denied";
       case FileSystemException other when other.getReason() != null -> other.getReason();
       case Exception other -> other.getMessage();
     };
@@ -398,7 +398,7 @@ final class OutputCopies {
         chunk = output.read(id, stream, offset, CHUNK_BYTES);
       }
       if (chunk.truncated()) {
-        throw new IOException("its home had no room for more than the first " + offset + " bytes");
+        throw new IOException("the home node had space for only the first " + offset + " bytes");
       }
     }
   }

@@ -253,7 +253,8 @@ final class OutputIntake implements AutoCloseable {
   private OutputTaken append(NodeName from, Output chunk) {
     Integer current = incarnations.get(chunk.id());
     if (current == null || chunk.incarnation() < current) {
-      return taken(chunk, 0, current == null ? "it has ended" : "a later attempt writes now");
+      return taken(
+          chunk, 0, current == null ? "the task has finished" : "superseded by a later attempt");
     }
     if (chunk.incarnation() > current) {
       return null;
@@ -282,7 +283,7 @@ final class OutputIntake implements AutoCloseable {
       case STORED, DUPLICATE, GAP ->
           taken(chunk, store.state(chunk.id(), chunk.stream()).size(), null);
       case TRUNCATED -> taken(chunk, end, null);
-      case STALE -> taken(chunk, 0, "a later attempt writes now");
+      case STALE -> taken(chunk, 0, "superseded by a later attempt");
     };
   }
 

@@ -137,7 +137,7 @@ final class Sweeper implements AutoCloseable {
 
   private static void sayGone(HistoryStore history, HistoryStore.Entry entry) {
     JobView job = HistoryRow.viewOf(entry);
-    String note = "its output was deleted to make room for that of later jobs";
+    String note = "the output was deleted to free space for newer jobs";
     JobView without = job.left(added(job, note), job.files(), job.notice());
     CompletableFuture<Void> replaced =
         history.replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), without));
@@ -163,7 +163,13 @@ final class Sweeper implements AutoCloseable {
         names.add(job.files().sha256());
       } else if (job.files() != null) {
         JobView without =
-            job.left(added(job, "nobody fetched its files in time"), null, job.notice());
+            job.left(
+                added(
+                    job,
+                    "the result files were deleted because they were not fetched in time"
+                        + " (mosd.home.files-kept)"),
+                null,
+                job.notice());
         history
             .replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), without))
             .join();

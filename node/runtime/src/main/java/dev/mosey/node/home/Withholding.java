@@ -84,7 +84,7 @@ final class Withholding {
 
   private void missed(ProcessId id) {
     if (inVain.merge(id, 1, Integer::sum) == IN_VAIN_MAX) {
-      LOG.warn("event=output-lost id={} why=\"its host has no more of it\"", id);
+      LOG.warn("event=output-lost id={} why=\"the host no longer has the missing output\"", id);
     }
   }
 

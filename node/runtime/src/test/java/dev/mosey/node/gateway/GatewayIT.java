@@ -286,7 +286,7 @@ final class GatewayIT {
             "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"array\":\"1-2\",\"stdout_file\":\"%s\"}"
                 .formatted(wanted.resolve("out")));
     assertThat(alpha().get("/jobs/" + array + "/wait?timeout=30").json().path("note").asText())
-        .contains(array + ".", "its output was not copied to " + wanted + "/out.");
+        .contains(array + ".", "cannot copy the output to " + wanted + "/out.");
   }
 
   @Test

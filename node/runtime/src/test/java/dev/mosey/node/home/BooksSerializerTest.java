@@ -329,7 +329,7 @@ class BooksSerializerTest {
     byte[] bytes = cbor.writeValueAsBytes(record);
     assertThatThrownBy(() -> serializer.fromBinary(bytes, "books-record/1"))
         .isInstanceOf(NotSerializableException.class)
-        .hasMessage("the journal holds 'EVAPORATED', which a newer version of this program wrote");
+        .hasMessage("cannot read 'EVAPORATED' in the journal: written by a newer version of Mosey");
   }
 
   private byte[] golden(String name, List<BooksEvent> events) throws IOException {

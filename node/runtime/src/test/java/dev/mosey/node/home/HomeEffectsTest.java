@@ -304,7 +304,8 @@ class HomeEffectsTest {
       assertThat(home.store.output().state(all.getLast(), 1).size()).isEqualTo(900_000);
       assertThat(home.store.output().state(all.getLast(), 1).truncated()).isFalse();
       assertThat(home.store.output().state(all.getFirst(), 1).size()).isZero();
-      assertThat(home.history().find(all.getFirst()).orElseThrow().note()).contains("make room");
+      assertThat(home.history().find(all.getFirst()).orElseThrow().note())
+          .contains("deleted to free space");
     }
   }
 

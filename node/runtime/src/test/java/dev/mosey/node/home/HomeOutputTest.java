@@ -282,7 +282,8 @@ class HomeOutputTest {
           run(home, beta, SpecVariants.withFiles(spec("true"), link.toString(), null));
       beta.end(process, Exit.code(0), OutputEnds.NONE);
       ConditionWait.until(() -> home.history().find(process).isPresent());
-      assertThat(home.history().find(process).get().note()).contains("somebody else's link");
+      assertThat(home.history().find(process).get().note())
+          .contains("another user's symbolic link");
     }
     assertThat(mine).hasContent("as it was");
   }
@@ -299,9 +300,7 @@ class HomeOutputTest {
       ConditionWait.until(() -> home.history().find(process).isPresent());
       assertThat(home.history().find(process).get())
           .returns("failed", JobView::state)
-          .returns(
-              "its output was not copied to " + nowhere + ": there is no such directory",
-              JobView::note);
+          .returns("cannot copy the output to " + nowhere + ": no such directory", JobView::note);
     }
   }
 
@@ -318,9 +317,8 @@ class HomeOutputTest {
       }
       assertThat(notes)
           .containsEntry(
-              directory.toString(),
-              "its output was not copied to " + directory + ": it is a directory")
-          .containsEntry("/dev/zero", "its output was not copied to /dev/zero: it is no file")
+              directory.toString(), "cannot copy the output to " + directory + ": is a directory")
+          .containsEntry("/dev/zero", "cannot copy the output to /dev/zero: not a regular file")
           .containsEntry("/dev/null", null);
     }
   }

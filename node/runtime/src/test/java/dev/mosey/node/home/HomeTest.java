@@ -194,7 +194,7 @@ class HomeTest {
       BooksReply cancelled = home.answerTo(new BooksCommand.Cancel(job.number(), null, "ann"));
 
       assertThat(refused.code()).isEqualTo("full");
-      assertThat(refused.message()).contains("disk of alpha is full");
+      assertThat(refused.message()).contains("node alpha cannot accept new jobs: its disk is full");
       assertThat(cancelled).isInstanceOf(BooksReply.Done.class);
       assertThat(home.stateOf(job)).isEqualTo("cancelled");
     }

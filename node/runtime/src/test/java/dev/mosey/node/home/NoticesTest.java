@@ -80,7 +80,7 @@ class NoticesTest {
   void whatFailsIsTriedAgainAndThenNoted() throws IOException {
     try (TestHome home = home()) {
       JobView job = told(home, ends(home, "echo tried >>log; exit 9", null, 0));
-      assertThat(job.note()).isEqualTo("its --notify failed: it ended with 9");
+      assertThat(job.note()).isEqualTo("--notify failed: the command exited with code 9");
       assertThat(job.state()).isEqualTo("done");
       assertThat(log()).containsExactly("tried", "tried", "tried");
     }

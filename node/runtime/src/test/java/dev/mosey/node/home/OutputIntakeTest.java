@@ -213,7 +213,7 @@ class OutputIntakeTest {
     write(1, 0, "hello");
 
     ConditionWait.until(() -> sent.size() == 1);
-    assertThat(sent.getFirst().refused()).contains("ended");
+    assertThat(sent.getFirst().refused()).contains("has finished");
     assertThat(store.output().processes()).isEmpty();
   }
 

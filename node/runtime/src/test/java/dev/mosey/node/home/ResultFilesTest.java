@@ -127,9 +127,9 @@ class ResultFilesTest {
           .returns("failed", JobView::state)
           .returns(files.blob(), JobView::files)
           .returns(
-              "its files were not put into "
+              "cannot copy the result files to "
                   + from
-                  + ": there is no such directory; mosq logs alpha.1 --to DIR brings them",
+                  + ": no such directory; run 'mosq logs alpha.1 --to DIR' to fetch them",
               JobView::note);
 
       Blob unnamed = home.store.blobs().put(new byte[] {1, 2, 3});
@@ -205,7 +205,7 @@ class ResultFilesTest {
       }
       beta.report();
       assertThat(row(home, array).note())
-          .startsWith("of alpha.1.1: its files were not put into " + from + ": result: ");
+          .startsWith("task alpha.1.1: cannot copy the result files to " + from + ": result: ");
       assertThat(row(home, new ProcessId(TestHome.ALPHA, 1, 1)).files()).isEqualTo(files.blob());
       assertThat(row(home, new ProcessId(TestHome.ALPHA, 1, 2)).note()).isNull();
     }

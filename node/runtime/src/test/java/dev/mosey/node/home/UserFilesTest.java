@@ -74,10 +74,10 @@ class UserFilesTest {
     assertThat(own).hasContent("mine");
     assertThat(Files.getAttribute(own, "unix:uid")).isEqualTo(people.number(ANN));
 
-    assertThat(written(secret)).contains("may not be written");
+    assertThat(written(secret)).contains("permission denied");
     Path bobs = people.home(BOB).resolve("out.txt");
     people.shell(BOB, "echo bobs > " + bobs);
-    assertThat(written(bobs)).contains("may not be written");
+    assertThat(written(bobs)).contains("permission denied");
     assertThat(bobs).hasContent("bobs");
   }
 
@@ -85,11 +85,11 @@ class UserFilesTest {
   void noLinkLeadsItToAnotherUsersFileOrToRoots() throws IOException {
     Path link = people.home(ANN).resolve("link");
     people.shell(ANN, "ln -s " + secret + " " + link);
-    assertThat(written(link)).contains("may not be written");
+    assertThat(written(link)).contains("permission denied");
     Path folder = people.home(ANN).resolve("folder");
     people.shell(ANN, "ln -s " + secret.getParent() + " " + folder);
-    assertThat(written(folder.resolve("file"))).contains("may not be written");
-    assertThat(written(folder.resolve("new"))).contains("may not be written");
+    assertThat(written(folder.resolve("file"))).contains("permission denied");
+    assertThat(written(folder.resolve("new"))).contains("permission denied");
     assertThat(secret).hasContent("as it was");
     assertThat(Files.exists(secret.resolveSibling("new"))).isFalse();
   }

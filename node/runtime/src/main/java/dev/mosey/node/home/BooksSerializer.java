@@ -58,7 +58,7 @@ public final class BooksSerializer extends SerializerWithStringManifest
     try {
       return WRITER.writeValueAsBytes(value);
     } catch (IOException e) {
-      throw new IllegalArgumentException("cannot serialise for the journal: " + value, e);
+      throw new IllegalArgumentException("cannot serialize for the journal: " + value, e);
     }
   }
 

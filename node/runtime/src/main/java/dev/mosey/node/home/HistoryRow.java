@@ -66,7 +66,7 @@ public record HistoryRow(
       boolean open = view.files() != null || view.notice() != null;
       return new HistoryStore.Entry(id, endedAtMillis, MAPPER.writeValueAsBytes(view), open);
     } catch (IOException e) {
-      throw new IllegalArgumentException("cannot serialise for the history: " + view, e);
+      throw new IllegalArgumentException("cannot serialize for the history: " + view, e);
     }
   }
 

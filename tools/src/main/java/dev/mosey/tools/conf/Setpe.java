@@ -165,7 +165,7 @@ public final class Setpe {
         run.note(
             seeds.isEmpty()
                 ? "no seeds are set: the first node creates a cluster, and the others join through"
-                      + " members they already know"
+                    + " members they already know"
                 : seeds.size() + (seeds.size() == 1 ? " seed" : " seeds") + " in " + read.file());
         if (read.variable(KEY) != null) {
           run.note(read.variable(KEY) + " is set and overrides this list");

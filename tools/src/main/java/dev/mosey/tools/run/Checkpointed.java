@@ -66,7 +66,7 @@ final class Checkpointed {
     }
     if (isInputAStream()) {
       return "stdin is a pipe, which cannot be replayed after a node failure; redirect stdin from a"
-                 + " file or /dev/null";
+          + " file or /dev/null";
     }
     if (isInputAFile() && input().length() > INPUT_MEGABYTES_MOST << 20) {
       return "stdin is larger than the limit of "

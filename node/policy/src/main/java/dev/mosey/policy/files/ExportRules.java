@@ -77,7 +77,7 @@ public final class ExportRules {
     }
     if (isPartner && !exports.toPartners()) {
       return "the node is in a partner cluster; set mosd.files.export-to-partners = on to allow"
-                 + " this";
+          + " this";
     }
     if (host.obstacle() != null) {
       return host.obstacle();

@@ -113,7 +113,7 @@ final class Health {
               sources.self() + " has not joined a cluster yet",
               blocked.isEmpty()
                   ? "the node keeps trying its seeds and known members; check that a majority of"
-                        + " them is running"
+                      + " them is running"
                   : blocked.getFirst(),
               false));
     } else if (!status.equals("up")) {

@@ -201,7 +201,7 @@ final class CommandBody implements Body {
     attachment = place.attachments().adopt(order.id(), left -> program(running, left));
     return attachment == null
         ? "the task's stdin and output streams were lost when the host's daemon was replaced by"
-              + " another version"
+            + " another version"
         : null;
   }
 

@@ -54,7 +54,7 @@ final class ArgumentFiles {
           Refusal.USAGE, unclear.what(file.toString()), unclear.hint(file.toString(), null));
     } catch (IOException unreadable) {
       throw new Refusal(
-          Refusal.USAGE, file + " can't be read: " + FileTrouble.why(unreadable), null);
+          Refusal.USAGE, "cannot read " + file + ": " + FileTrouble.why(unreadable), null);
     }
   }
 }

@@ -39,22 +39,23 @@ public final class CheckConfMain {
 
   /** The model, from which help, manual page and completions come too. */
   public static Command<?> command() {
-    return Command.named("mos_checkconf", "Checks the configuration of a node")
+    return Command.named("mos_checkconf", "Check a node's configuration")
         .details(
-            "Reads a configuration file, and the environment variables MOSD_..., as mosd would, and"
-                + " says all that is wrong: a line each, with file, line and advice. Nothing is"
-                + " started or changed.",
-            "A file that is not well formed is read up to its first such fault; what is wrong after"
-                + " it is found when that is mended.",
-            "MOSIX's tool checks the files of a directory; here a node has one file.")
+            "Reads a configuration file and the MOSD_* environment variables as mosd would, and"
+                + " reports each error with its location and a hint. Nothing is started or"
+                + " changed.",
+            "Checking stops at the first syntax error. Fix it and run the command again to see any"
+                + " remaining errors.",
+            "Unlike MOSIX's mos_checkconf, this command checks one file rather than a directory.")
         .operands(
             Operand.maybe(
                 "FILE",
                 Values.FILE,
-                "Which; else MOSD_CONFIG's, else mosd.conf beside the key, if it is there."))
+                "The file to check (default: $MOSD_CONFIG, then mosd.conf in the key directory if"
+                    + " it exists)."))
         .options(Common.OUTPUT, Common.JSON)
         .lenient()
-        .exits("0:fine", "1:there are faults", "2:wrong usage")
+        .exits("0:the configuration is valid", "1:the configuration has errors", "2:usage error")
         .examples(
             "mos_checkconf mosd.conf",
             "mos_checkconf --json mosd.conf",
@@ -87,7 +88,7 @@ public final class CheckConfMain {
       boolean quiet = "quiet".equals(typed.has(Common.OUTPUT) ? typed.text(Common.OUTPUT) : usual);
       return check.check(SettingsLoader.fileToRead(file, null, environment), environment, quiet);
     } catch (Failure wrong) {
-      String hint = "mos_checkconf --help says what it takes";
+      String hint = "see 'mos_checkconf --help'";
       return check.refuse(wrong.getMessage(), Objects.requireNonNullElse(wrong.hint(), hint));
     } catch (IllegalArgumentException wrong) {
       return check.refuse(wrong.getMessage(), null);
@@ -107,7 +108,7 @@ public final class CheckConfMain {
       return FAULTS;
     }
     if (!json && !quiet) {
-      out.println("mos_checkconf: " + (file == null ? "the environment" : file) + " is fine");
+      out.println("mos_checkconf: " + (file == null ? "the environment" : file) + " is valid");
     }
     return 0;
   }

@@ -97,14 +97,14 @@ public final class ConfigureMain {
       } catch (ConfigException malformed) {
         refuse(problems, file + ": " + malformed.getMessage(), null);
       } catch (IllegalArgumentException taken) {
-        refuse(problems, file + ": " + taken.getMessage(), "change it there by hand");
+        refuse(problems, file + ": " + taken.getMessage(), "edit the file manually");
       } catch (NotText unclear) {
         refuse(problems, unclear.what(file.toString()), unclear.hint(file.toString(), null));
       } catch (IOException unwritable) {
         refuse(
             problems,
-            file + " can't be written: " + FileTrouble.why(unwritable),
-            "may you write there?");
+            "cannot write " + file + ": " + FileTrouble.why(unwritable),
+            "check the permissions of the file and its directory");
       }
     }
     List<String> keys = new ArrayList<>(wanted.keySet());

@@ -215,7 +215,10 @@ final class Daemon {
       }
       return exit;
     } catch (BindException inUse) {
-      throw new Refusal(Refusal.REFUSED, inUse.getMessage(), "another --port, or stop who has it");
+      throw new Refusal(
+          Refusal.REFUSED,
+          inUse.getMessage(),
+          "choose another port with --port, or stop the program that uses this one");
     } finally {
       deputies.close();
       cluster.close();
@@ -258,7 +261,7 @@ final class Daemon {
    */
   private void brokenOff(NodeStore store, String why) {
     if (store.books().isTaken() && deputyBy.isEmpty()) {
-      LOG.warn("event=books-taken why=\"{}\": beginning again", why);
+      LOG.warn("event=books-taken why=\"{}\": restarting the node", why);
       giveUp(new Happened.Restart(null));
     } else {
       giveUp(new Happened.Broken(why));
@@ -293,7 +296,7 @@ final class Daemon {
     return new Refusal(
         Refusal.REFUSED,
         why,
-        "nothing acknowledged is lost; start the node again when that is mended");
+        "no accepted job is lost; fix the problem, then start the node again");
   }
 
   /** Of this node for homes that are away; a deputy has none, and looks whether it is still one. */
@@ -369,7 +372,7 @@ final class Daemon {
     try {
       note.leave(keys);
     } catch (IOException unwritable) {
-      LOG.warn("event=no-run-note: tools will not find this node by themselves", unwritable);
+      LOG.warn("event=no-run-note: commands need --node to find this node", unwritable);
     }
     int size = view.members().size();
     out.println("mosd: " + settings.name() + " is up in a cluster of " + size + ", " + httpUrl);
@@ -390,7 +393,7 @@ final class Daemon {
                 + " has not joined its cluster: "
                 + reason.text()
                 + "\n"
-                + (hint == null ? "" : "hint: if that is its cluster, " + hint + "\n")
+                + (hint == null ? "" : "hint: if this is the right cluster, " + hint + "\n")
                 + "cause: "
                 + reason.cause().word()
                 + "\n");
@@ -432,7 +435,9 @@ final class Daemon {
       throw new Refusal(
           Refusal.REFUSED,
           "port " + port + " on " + host + " is in use",
-          "give another one with --" + key + " (0 = any), or stop who has it");
+          "choose another port with --"
+              + key
+              + " (0 picks a free one), or stop the program that uses this one");
     }
   }
 
@@ -441,7 +446,10 @@ final class Daemon {
     try {
       return ClusterKey.open(keys, crypto);
     } catch (IOException unusable) {
-      throw new Refusal(Refusal.REFUSED, FileTrouble.why(unusable), "see --key-dir");
+      throw new Refusal(
+          Refusal.REFUSED,
+          FileTrouble.why(unusable),
+          "check the key directory, or choose another with --key-dir");
     }
   }
 
@@ -473,15 +481,18 @@ final class Daemon {
     if (!swept.left().isEmpty()) {
       throw new Refusal(
           Refusal.REFUSED,
-          "what an earlier run of this node left can't be ended: " + swept.left(),
-          "end it by hand, then start the node again");
+          "cannot kill the processes left by an earlier run of this node: " + swept.left(),
+          "kill them manually, then start the node again");
     }
   }
 
   /** The keeper that was left with its bodies; or, once nothing of before runs, a new one. */
   private LastingKeeper keeper(String fence, HandedOver before, boolean isNew) {
     Consumer<String> givenUp =
-        why -> giveUp(new Happened.Broken("the keeper has ended, and no other starts: " + why));
+        why ->
+            giveUp(
+                new Happened.Broken(
+                    "the keeper (process supervisor) exited and cannot be restarted: " + why));
     Function<Consumer<String>, Keeper> starter =
         onEnd -> Keepers.start(settings.keeper(), fence, onEnd);
     int nice = HostSettings.from(settings.all()).nice();

@@ -143,7 +143,7 @@ final class DaemonHandover {
       command.set(0, Files.readSymbolicLink(Path.of("/proc/self/exe")).toString());
       return command;
     } catch (IOException unreadable) {
-      throw new Refusal(Refusal.REFUSED, "/proc/self is not readable", "start it again by hand");
+      throw new Refusal(Refusal.REFUSED, "cannot read /proc/self", "start the node again manually");
     }
   }
 

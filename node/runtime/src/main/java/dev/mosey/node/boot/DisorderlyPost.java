@@ -37,7 +37,7 @@ record DisorderlyPost(
   /** The office itself, unless disorder is asked for; whatever is unsafe is said. */
   static Post over(Post office, UnsafeSettings unsafe) {
     if (unsafe.isOn()) {
-      LOG.warn("event=unsafe settings=\"{}\": promises are taken back, for a proof", unsafe);
+      LOG.warn("event=unsafe settings=\"{}\": safety guarantees are disabled for testing", unsafe);
     }
     return unsafe.disorder() == 0
         ? office

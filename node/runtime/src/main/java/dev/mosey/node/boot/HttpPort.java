@@ -48,13 +48,13 @@ final class HttpPort {
     } catch (CompletionException inUse) {
       throw new Refusal(
           Refusal.REFUSED,
-          "http-port "
+          "cannot open http-port "
               + wanted
               + " on "
               + address
-              + " can't be opened: "
+              + ": "
               + inUse.getCause().getMessage(),
-          "give another one with --http-port (0 = any)");
+          "choose another port with --http-port (0 picks a free one)");
     }
   }
 

@@ -75,7 +75,7 @@ final class LastingKeeper implements Keeper {
     if (closed) {
       return;
     }
-    LOG.warn("event=keeper-ended reason=\"{}\": starting another", why);
+    LOG.warn("event=keeper-ended reason=\"{}\": restarting the keeper", why);
     try {
       present = starter.apply(this::ended);
     } catch (KeeperException failed) {

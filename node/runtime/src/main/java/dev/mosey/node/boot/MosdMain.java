@@ -47,7 +47,10 @@ public final class MosdMain {
             DaemonHandover.command(List.of(args), last.getFirst().successorsHost()),
             last.getFirst().left());
       } catch (Refusal | IllegalStateException failed) {
-        say(System.err, failed.getMessage(), "start it again: what it ran has ended");
+        say(
+            System.err,
+            failed.getMessage(),
+            "start the node again; its running tasks were terminated");
         exit = Refusal.REFUSED;
       }
     }
@@ -84,7 +87,7 @@ public final class MosdMain {
       begun.accept(daemon);
       return daemon.run();
     } catch (Failure wrongUsage) {
-      String hint = Objects.requireNonNullElse(wrongUsage.hint(), "mosd --help lists the options");
+      String hint = Objects.requireNonNullElse(wrongUsage.hint(), "see 'mosd --help'");
       say(err, wrongUsage.getMessage(), hint);
       return wrongUsage.exit();
     } catch (Refusal refusal) {
@@ -95,7 +98,7 @@ public final class MosdMain {
       return Refusal.USAGE;
     } catch (RuntimeException fault) {
       LoggerFactory.getLogger(MosdMain.class).error("event=fault", fault);
-      say(err, "it ended by a fault of its own: " + fault, "please report the lines above");
+      say(err, "internal error: " + fault, "please report this bug, and include the lines above");
       return Refusal.REFUSED;
     } finally {
       out.flush();

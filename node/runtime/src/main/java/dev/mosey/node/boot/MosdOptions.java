@@ -12,49 +12,85 @@ import java.util.TreeMap;
 /** What can be typed after {@code mosd}. */
 public final class MosdOptions {
   private static final Option KEY_DIR =
-      Option.value("--key-dir", "DIR", "The cluster's key.").of(Values.DIRECTORY);
+      Option.value(
+              "--key-dir",
+              "DIR",
+              "Keep the cluster key in DIR (default: $MOSEY_KEY_DIR, then"
+                  + " ${XDG_CONFIG_HOME:-~/.config}/mosey).")
+          .of(Values.DIRECTORY);
 
   private static final Option RESOURCE =
-      Option.value("--resource", "NAME=N", "What else is here, like gpu=2; several times.").many();
+      Option.value("--resource", "NAME=N", "Offer a named resource, e.g. gpu=2. Can be repeated.")
+          .many();
 
   /** Each is also a key of the settings. */
   private static final List<Option> SETTINGS =
       List.of(
-          Option.value("--name", "NAME", "Stable name (the short host name)."),
-          Option.value("--host", "ADDR", "Own address for the other nodes (127.0.0.1)."),
-          Option.value("--port", "PORT", "Between nodes (17355); 0: any."),
-          Option.value("--http-port", "PORT", "Of the HTTP interface (7626); 0: any."),
-          Option.value("--seed", "HOST:PORT", "A node that may know the cluster; several times.")
+          Option.value(
+              "--name", "NAME", "Set the node's permanent name (default: the short host name)."),
+          Option.value(
+              "--host",
+              "ADDR",
+              "Set the address at which other nodes reach this one (default: 127.0.0.1)."),
+          Option.value(
+              "--port",
+              "PORT",
+              "Listen for other nodes on this port (default: 17355; 0 picks a free one)."),
+          Option.value(
+              "--http-port",
+              "PORT",
+              "Serve the HTTP API on this port (default: 7626; 0 picks a free one)."),
+          Option.value(
+                  "--seed", "HOST:PORT", "Join the cluster through this node. Can be repeated.")
               .many(),
-          Option.value("--data", "DIR", "Data directory, on a local disk.").of(Values.DIRECTORY),
+          Option.value(
+                  "--data", "DIR", "Store the node's data in DIR, which must be on a local disk.")
+              .of(Values.DIRECTORY),
           KEY_DIR,
-          Option.value("--slots", "N", "Processes at most (one for each core)."),
-          Option.value("--speed", "X", "Of a core; 1 is the standard core (measured)."),
+          Option.value("--slots", "N", "Run at most N tasks at once (default: one per core)."),
+          Option.value(
+              "--speed",
+              "X",
+              "Set the relative speed of one core, where 1 is the reference core (default:"
+                  + " measured)."),
           RESOURCE,
-          Option.value("--label", "L", "A word that jobs ask for; several times.").many(),
-          Option.value("--role", "ROLE", "home, host (both).")
+          Option.value(
+                  "--label",
+                  "L",
+                  "Add a label that jobs can require with --where. Can be repeated.")
+              .many(),
+          Option.value(
+                  "--role",
+                  "ROLE",
+                  "Only accept jobs (home) or only run tasks (host). By default a node does both.")
               .many()
               .of(Values.words("home", "host")));
 
   private static final Option CONFIG =
-      Option.value("--config", "FILE", "Settings (mosd.conf beside the key); also MOSD_CONFIG.")
+      Option.value(
+              "--config",
+              "FILE",
+              "Read settings from FILE (default: $MOSD_CONFIG, then mosd.conf in the key"
+                  + " directory).")
           .of(Values.FILE);
 
   private static final Option RESTORE_FROM =
-      Option.value(
-              "--restore-from", "DIR", "Brings the job records back from this backup, then starts.")
+      Option.value("--restore-from", "DIR", "Restore the job records from this backup, then start.")
           .of(Values.DIRECTORY);
 
   private static final Option CONVERT_STORE =
       Option.value(
               "--convert-store",
               "KIND",
-              "Carries the job records of a stopped node to this store, counts them, and ends.")
+              "Copy a stopped node's job records to the embedded or postgresql store, print their"
+                  + " counts and exit.")
           .of(Values.words("embedded", "postgresql"));
 
   private static final Option DEPUTY_BY =
       Option.value(
-          "--deputy-by", "NODE", "Nodes say it to the stand-in that they start for a lost home.");
+          "--deputy-by",
+          "NODE",
+          "Run as the standby that NODE started for a lost home (internal).");
 
   private final Parsed<?> typed;
 
@@ -64,17 +100,19 @@ public final class MosdOptions {
 
   /** The model, from which help, manual page and completions come too. */
   public static Command<?> command() {
-    return Command.named("mosd", "One node of a Mosey cluster")
+    return Command.named("mosd", "Run one node of a Mosey cluster")
         .details(
-            "Runs in the foreground; mosixd starts it in the background. Ready is one line on"
-                + " standard output: mosd: alpha is up in a cluster of 3, http://127.0.0.1:7626.",
-            "Every option is also a key of the configuration file and an environment variable"
-                + " MOSD_....",
-            "SIGTERM drains the node (60 s) and ends it with status 0; Ctrl-C is shorter.")
+            "mosd runs in the foreground; use mosixd to start it in the background. When the node"
+                + " is ready, it prints a line such as 'mosd: alpha is up in a cluster of 3,"
+                + " http://127.0.0.1:7626' to stdout.",
+            "The options from --name to --role are also configuration keys and environment"
+                + " variables: --http-port is mosd.http-port and MOSD_HTTP_PORT.",
+            "On SIGTERM, mosd drains the node for up to 60 s and exits with status 0. Ctrl-C uses a"
+                + " shorter drain.")
         .options(SETTINGS.toArray(Option[]::new))
         .options(CONFIG, RESTORE_FROM, CONVERT_STORE, DEPUTY_BY)
         .lenient()
-        .exits("0:stopped in order", "1:refused", "2:wrong usage")
+        .exits("0:clean shutdown", "1:the node could not start, or failed", "2:usage error")
         .examples(
             "mosd",
             "mosd --name beta --port 0 --http-port 0 --seed 127.0.0.1:17355",

@@ -242,7 +242,9 @@ final class Node {
                   Clock.systemUTC())));
     } catch (IOException refused) {
       throw new Refusal(
-          Refusal.REFUSED, refused.getMessage(), "mosd.users.login names another place for it");
+          Refusal.REFUSED,
+          refused.getMessage(),
+          "set mosd.users.login to another path for the login socket");
     }
   }
 
@@ -427,7 +429,7 @@ final class Node {
     if (!open.isDone()) {
       ending = true;
       system.terminate();
-      throw new CancellationException("given up before its books were open");
+      throw new CancellationException("the start was cancelled before the job records were open");
     }
     return open.join();
   }
@@ -490,7 +492,7 @@ final class Node {
     long until = System.nanoTime() + bound.toNanos();
     if (bound.isPositive()) {
       Patience.waitFor(
-          "moving what can move",
+          "migrating tasks away",
           AskPattern.<Scheduler.Command, Scheduler.Evacuated>ask(
               scheduler,
               replyTo -> new Scheduler.Evacuate("drain", id -> true, replyTo),
@@ -502,7 +504,7 @@ final class Node {
     Duration left = Duration.ofNanos(Math.max(0, until - System.nanoTime()));
     Duration stopping = left.compareTo(STOP_PATIENCE) > 0 ? left : STOP_PATIENCE;
     Patience.waitFor(
-        "ending what is left",
+        "terminating the remaining tasks",
         AskPattern.<ProcessHost.Command, Integer>ask(
             host, ProcessHost.ShutDown::new, stopping, system.scheduler()),
         stopping,
@@ -542,7 +544,7 @@ final class Node {
     ending = true;
     login.ifPresent(LocalLogin::close);
     Patience.waitFor(
-        "closing the books",
+        "closing the job records",
         AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, END_PATIENCE, system.scheduler()),
         END_PATIENCE);
     files.close();
@@ -550,7 +552,7 @@ final class Node {
     fetcher.close();
     homeFetcher.close();
     system.terminate();
-    Patience.waitFor("ending the actors", system.getWhenTerminated(), END_PATIENCE);
+    Patience.waitFor("stopping the actors", system.getWhenTerminated(), END_PATIENCE);
     blocking.shutdownNow();
   }
 

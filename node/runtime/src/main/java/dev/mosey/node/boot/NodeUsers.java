@@ -32,7 +32,7 @@ final class NodeUsers {
     }
     if (keeper != Supervision.STRONG) {
       throw refused(
-          "mosd.users.shared needs the keeper that is written in C, and there is none",
+          "mosd.users.shared needs the native supervisor mosd-keeper, which was not found",
           "install a C compiler and build again, or set mosd.keeper.path");
     }
     Users users = new ManyUsers(settings.rootJobs(), PATIENCE);
@@ -67,8 +67,11 @@ final class NodeUsers {
     for (Path each = there.toRealPath(); each != null; each = each.getParent()) {
       if (isClosed(each)) {
         throw refused(
-            "the users of a shared cluster can't pass " + each + " on the way to " + folder,
-            "chmod o+x " + each + ", or choose another place (--data)");
+            "the users of a shared cluster lack search permission on "
+                + each
+                + ", so they cannot reach "
+                + folder,
+            "chmod o+x " + each + ", or choose another directory with --data");
       }
     }
   }

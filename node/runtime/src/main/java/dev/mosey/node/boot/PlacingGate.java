@@ -27,8 +27,8 @@ final class PlacingGate {
     this.placing = placing;
     if (directory.isElsewhere()) {
       LOG.warn(
-          "event=data-elsewhere data={}: moved or copied; nothing is placed before this node is a"
-              + " member of its cluster",
+          "event=data-elsewhere data={}: the data directory was moved or copied; no task is placed"
+              + " until this node has joined its cluster",
           directory.path());
     } else {
       open();

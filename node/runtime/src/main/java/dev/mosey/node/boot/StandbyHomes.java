@@ -217,11 +217,13 @@ final class StandbyHomes implements AutoCloseable {
       throw refused(
           home + " is a member of the cluster",
           cluster.get().unreachable().contains(home)
-              ? "it is away: try again in a moment, when the cluster has given it up"
-              : "job records can be open at one place only");
+              ? "the node is unreachable; try again in a moment, after the cluster has removed it"
+              : "only one node at a time can open a home's job records");
     }
     if (settings.sharing().shared()) {
-      throw refused("job records are in a database here", "the disk of a lost node is not needed");
+      throw refused(
+          "this cluster keeps its job records in a database",
+          "the disk of a lost node is not needed");
     }
     try {
       Deputy deputy;
@@ -229,7 +231,8 @@ final class StandbyHomes implements AutoCloseable {
         Deputy before = started.get(home);
         if (before != null && before.process.isAlive()) {
           throw refused(
-              "the job records of " + home + " are being opened", "look at mosctl status");
+              "the job records of " + home + " are being opened",
+              "check the progress with 'mosctl status'");
         }
         deputy = begin(home, disk, List.of());
       }
@@ -237,7 +240,7 @@ final class StandbyHomes implements AutoCloseable {
       awaitUp(home, deputy);
       return home;
     } catch (IOException failed) {
-      throw refused("no daemon could be started for " + home + ": " + failed.getMessage(), null);
+      throw refused("cannot start a daemon for " + home + ": " + failed.getMessage(), null);
     }
   }
 
@@ -259,11 +262,11 @@ final class StandbyHomes implements AutoCloseable {
                 .filter(line -> line.startsWith("mosd: "))
                 .reduce((before, after) -> after)
                 .orElse("mosd: ?");
-        throw refused(last.substring("mosd: ".length()), "its log: " + deputy.log);
+        throw refused(last.substring("mosd: ".length()), "see the log in " + deputy.log);
       }
       LockSupport.parkNanos(LOOK_AGAIN_NANOS);
     }
-    throw refused(home + " is not up yet", "its log: " + deputy.log);
+    throw refused(home + " is not up yet", "see the log in " + deputy.log);
   }
 
   /** A daemon writes only one line to standard output, when it has joined the cluster. */
@@ -278,7 +281,7 @@ final class StandbyHomes implements AutoCloseable {
   /** Starts a daemon that keeps a home and runs nothing. */
   private Deputy begin(NodeName home, Path data, List<String> more) throws IOException {
     if (ownAddress.get() == null) {
-      throw new IOException("this node is not open yet");
+      throw new IOException("this node is still starting");
     }
     Files.createDirectories(directory());
     Path file = directory().resolve(home + ".conf");

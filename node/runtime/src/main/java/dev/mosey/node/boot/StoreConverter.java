@@ -22,7 +22,7 @@ final class StoreConverter {
       throw new Refusal(
           Refusal.USAGE,
           "--convert-store needs mosd.store.postgresql.url, which is not set",
-          "name the database in the file given with --config");
+          "set it in the configuration file (see --config)");
     }
     try {
       Conversion.run(
@@ -41,7 +41,7 @@ final class StoreConverter {
     out.println(
         "the job records of "
             + settings.name()
-            + " are carried over; now set mosd.store.kind = "
+            + " were copied; now set mosd.store.kind = "
             + kind);
     return 0;
   }

@@ -51,7 +51,7 @@ final class BoundedTermination {
 
   /** Ends every stream of this system at once, whatever it waits for. */
   static void cutStreams(ActorSystem<?> system) {
-    LOG.warn("event=streams-cut: what {} was sending or receiving did not end", system.name());
+    LOG.warn("event=streams-cut: the network streams of {} did not close in time", system.name());
     system.classicSystem().actorSelection(STREAMS).tell(PoisonPill.getInstance(), null);
   }
 

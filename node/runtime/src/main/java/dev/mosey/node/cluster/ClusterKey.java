@@ -230,7 +230,7 @@ public final class ClusterKey {
           SelfSigned.certificate(pair, "mosey", from, from.plus(VALID)),
           randomText());
     } catch (GeneralSecurityException missing) {
-      throw new IOException("the cluster's key could not be made: " + missing, missing);
+      throw new IOException("cannot create the cluster key: " + missing, missing);
     }
   }
 
@@ -258,7 +258,7 @@ public final class ClusterKey {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      check(chain, "a node that connects");
+      check(chain, "the connecting node");
     }
 
     @Override

@@ -238,7 +238,7 @@ public final class ClusterLife {
           .whenComplete((done, failure) -> gone.complete(view));
       gone.get(bound.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException late) {
-      LOG.warn("event=left-without-notice: the others will find out by themselves");
+      LOG.warn("event=left-without-notice: the other nodes will detect that this node has left");
       last.terminate();
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

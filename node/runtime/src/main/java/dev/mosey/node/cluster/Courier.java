@@ -100,7 +100,7 @@ final class Courier {
       String sender = in.readUTF();
       int length = in.readInt();
       if (length < 0 || length > BYTES_MOST) {
-        throw new IOException("a hello of " + length + " bytes");
+        throw new IOException("invalid greeting length: " + length + " bytes");
       }
       Envelope hello = WireCodec.decode(in.readNBytes(length));
       String back = blocked(sender);

@@ -67,7 +67,7 @@ final class EnvelopeParts {
     if (collected == null
         || collected.parts.length != part.count()
         || collected.bytes + part.bytes().length > WHOLE_BYTES_MOST) {
-      throw new IOException("a part that belongs to nothing");
+      throw new IOException("message part is out of sequence or too large");
     }
     if (collected.parts[part.index()] == null) {
       collected.parts[part.index()] = part.bytes();

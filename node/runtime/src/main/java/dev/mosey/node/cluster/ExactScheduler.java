@@ -174,7 +174,7 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
       return timers.schedule(due, delayNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException closed) {
       // What Pekko expects of a scheduler whose actor system has ended.
-      SchedulerException known = new SchedulerException("the timers have ended");
+      SchedulerException known = new SchedulerException("the scheduler is shut down");
       known.addSuppressed(closed);
       throw new IllegalStateException(known.getMessage(), known);
     }

@@ -25,11 +25,11 @@ public final class IdleSerializer extends JSerializer {
 
   @Override
   public byte[] toBinary(Object message) {
-    throw new UnsupportedOperationException("no node sends or keeps " + message.getClass());
+    throw new UnsupportedOperationException("serialization is disabled for " + message.getClass());
   }
 
   @Override
   public Object fromBinaryJava(byte[] bytes, Class<?> manifest) {
-    throw new UnsupportedOperationException("no node sends or keeps this");
+    throw new UnsupportedOperationException("deserialization is disabled for this type");
   }
 }

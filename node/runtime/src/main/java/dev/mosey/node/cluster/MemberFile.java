@@ -85,7 +85,7 @@ public final class MemberFile {
       first = false;
       return true;
     } catch (JsonProcessingException | RuntimeException failed) {
-      LOG.warn("the members met can't be remembered: {}", failed.getMessage());
+      LOG.warn("cannot save the list of known members: {}", failed.getMessage());
       return false;
     }
   }

@@ -78,7 +78,7 @@ final class NodePort implements AutoCloseable {
     } catch (IOException inUse) {
       BindException refused =
           new BindException(
-              "port " + port + " on " + host + " can't be had: " + inUse.getMessage());
+              "cannot listen on port " + port + " on " + host + ": " + inUse.getMessage());
       refused.initCause(inUse);
       throw refused;
     }

@@ -147,7 +147,7 @@ public final class PostOffice implements Post {
       }
     } else {
       counters.oversized.increment();
-      LOG.error("{} to {} has {} bytes: dropped", name, to, bytes.length);
+      LOG.error("dropped message {} to {}: too large ({} bytes)", name, to, bytes.length);
     }
   }
 
@@ -217,7 +217,11 @@ public final class PostOffice implements Post {
           complained.size() < COMPLAINTS_MOST && complained.add(letter.sender() + letter.name());
       Level level = first ? Level.WARN : Level.DEBUG;
       LOG.atLevel(level)
-          .log("{} from {} dropped: {}", letter.name(), letter.sender(), unreadable.getMessage());
+          .log(
+              "dropped message {} from {}: {}",
+              letter.name(),
+              letter.sender(),
+              unreadable.getMessage());
     }
   }
 

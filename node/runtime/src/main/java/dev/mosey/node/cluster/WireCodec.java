@@ -39,7 +39,7 @@ public final class WireCodec {
   public static Envelope decode(byte[] bytes) throws IOException {
     Envelope envelope = READER.readValue(bytes);
     if (envelope == null || envelope.from() == null || envelope.message() == null) {
-      throw new IOException("a message that this version does not know");
+      throw new IOException("the message is incomplete or of an unknown type");
     }
     return envelope;
   }

@@ -38,7 +38,7 @@ public final class WireSerializer extends SerializerWithStringManifest {
   public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
     int senderEnd = bytes.length == 0 ? 1 : 1 + (bytes[0] & BYTE);
     if (senderEnd > bytes.length) {
-      throw new NotSerializableException("a letter of " + bytes.length + " bytes");
+      throw new NotSerializableException("truncated message of " + bytes.length + " bytes");
     }
     return new Letter(
         manifest,

@@ -58,7 +58,7 @@ final class KernelFile implements AutoCloseable {
         + ": "
         + switch (e) {
           case java.nio.file.NoSuchFileException missing -> "does not exist";
-          case java.nio.file.AccessDeniedException denied -> "may not be read";
+          case java.nio.file.AccessDeniedException denied -> "permission denied";
           case IOException other -> String.valueOf(other.getMessage());
         };
   }

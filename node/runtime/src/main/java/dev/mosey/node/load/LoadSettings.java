@@ -47,7 +47,7 @@ public record LoadSettings(
     if (settings.windowMax < settings.windowMin) {
       section.refuse(
           section.isSet("gossip-window-max") ? "gossip-window-max" : "gossip-window-min",
-          "the largest window is smaller than the smallest",
+          "gossip-window-max is smaller than gossip-window-min",
           "set both, or neither");
     }
     return settings;

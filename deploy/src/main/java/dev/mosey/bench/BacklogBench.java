@@ -34,20 +34,21 @@ final class BacklogBench {
       for (int i = 0; i < STARTS; i++) {
         ProcessHandle daemon = one.daemons().getFirst();
         daemon.destroyForcibly();
-        one.await("the daemon's end", () -> !daemon.isAlive());
+        one.await("the daemon to exit", () -> !daemon.isAlive());
         long begun = System.nanoTime();
         one.shell.run("mosixd", "start");
         starts.add((System.nanoTime() - begun) / 1e9);
         resident.add(ProcessUsage.residentMebibytes(one.daemons()));
       }
       if (!one.get("alpha", "jobs/alpha." + jobs).path("state").asText().equals("held")) {
-        throw new DemoFailure("the last job does not wait any more");
+        throw new DemoFailure("the last job is no longer held");
       }
       String many = "%,d jobs".formatted(jobs);
       return List.of(
           new Figure("backlog", "resident after submitting " + many, filled, "MiB", null, 1),
           new Figure("backlog", "start after kill -9", starts.median(), "s", "< 7", STARTS),
-          new Figure("backlog", "resident then", resident.median(), "MiB", "< 1024", STARTS));
+          new Figure(
+              "backlog", "resident after the restart", resident.median(), "MiB", "< 1024", STARTS));
     }
   }
 

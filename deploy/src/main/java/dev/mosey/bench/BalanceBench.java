@@ -77,28 +77,28 @@ final class BalanceBench {
     }
     double bound = lengths().stream().mapToDouble(each -> each).sum() / NODES;
     List<Figure> figures = new ArrayList<>();
-    figures.add(new Figure("balance", "bound, work divided at will", bound, "s", null, 1));
+    figures.add(new Figure("balance", "lower bound, work freely divisible", bound, "s", null, 1));
     figures.add(
         new Figure(
-            "balance", "the same when all bodies share alike", alike(lengths()), "s", null, 1));
+            "balance", "lower bound, equal CPU share per task", alike(lengths()), "s", null, 1));
     figures.add(
         new Figure(
             "balance",
-            "makespan of 12 bodies begun on one of 4",
+            "makespan, 12 tasks from 1 of 4 nodes",
             balanced.median(),
             "s",
             "< %.1f".formatted(bound * WITHIN),
             rounds));
-    figures.add(new Figure("balance", "moves in it", moves.median(), "", null, rounds));
+    figures.add(new Figure("balance", "migrations", moves.median(), "", null, rounds));
     if (still.count() > 0) {
-      figures.add(new Figure("balance", "the same, policy static", still.median(), "s", null, 1));
+      figures.add(new Figure("balance", "makespan, policy static", still.median(), "s", null, 1));
     }
     figures.add(
         queued.count() > 0
             ? new Figure("balance", "Slurm, queued on 4 nodes", queued.median(), "s", null, rounds)
             : Figure.absent("balance", "Slurm, queued on 4 nodes: " + Slurm.missing()));
     figures.add(
-        new Figure("balance", "until a node that came up has 3 of 12", joins(), "s", "< 10", 1));
+        new Figure("balance", "until a new node runs 3 of 12 tasks", joins(), "s", "< 10", 1));
     return figures;
   }
 
@@ -145,7 +145,7 @@ final class BalanceBench {
     }
     others.forEach(node -> cluster.shell.run("mosctl", "noblock", node));
     double seconds = untilAllEnd(cluster, folder, ids.size());
-    cluster.await("the bodies to be recorded", () -> count(ids, "done") == ids.size());
+    cluster.await("the tasks to be recorded", () -> count(ids, "done") == ids.size());
     return seconds;
   }
 
@@ -153,7 +153,7 @@ final class BalanceBench {
   static double untilAllEnd(Cluster cluster, Path folder, int bodies) throws IOException {
     Files.writeString(folder.resolve("go"), "");
     long begin = System.nanoTime();
-    cluster.await("all bodies to end", () -> files(folder.resolve("done")) == bodies);
+    cluster.await("all tasks to end", () -> files(folder.resolve("done")) == bodies);
     return (System.nanoTime() - begin) / 1e9;
   }
 
@@ -169,7 +169,7 @@ final class BalanceBench {
     Files.writeString(folder.resolve("go"), "");
     Path on = folder.resolve("on");
     cluster.await(
-        "four bodies on each of three nodes",
+        "four tasks on each of three nodes",
         () ->
             cluster.names().subList(0, NODES - 1).stream()
                 .allMatch(node -> files(on.resolve(node)) == 4));
@@ -177,7 +177,7 @@ final class BalanceBench {
     Thread starter = Thread.ofVirtual().start(() -> cluster.shell.run("mosixd", "start"));
     cluster.await("the node to be up", () -> isUp(last));
     long begin = System.nanoTime();
-    cluster.await("its part of the bodies", () -> files(on.resolve(last)) == 3);
+    cluster.await("the new node to get its share of the tasks", () -> files(on.resolve(last)) == 3);
     double seconds = (System.nanoTime() - begin) / 1e9;
     join(starter);
     ids.forEach(id -> cluster.shell.run("mosq", "cancel", id));
@@ -236,7 +236,7 @@ final class BalanceBench {
   }
 
   private void awaitRunning(List<String> ids) {
-    cluster.await("all bodies to run", () -> count(ids, "running") == ids.size());
+    cluster.await("all tasks to run", () -> count(ids, "running") == ids.size());
   }
 
   private long count(List<String> ids, String state) {

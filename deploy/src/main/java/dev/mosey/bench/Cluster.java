@@ -101,7 +101,7 @@ final class Cluster implements AutoCloseable {
     long deadline = System.nanoTime() + PATIENCE_NANOS;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("waited in vain for " + what);
+        throw new DemoFailure("timed out waiting for " + what);
       }
       pause(20);
     }

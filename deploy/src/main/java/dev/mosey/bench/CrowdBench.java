@@ -41,7 +41,8 @@ final class CrowdBench implements AutoCloseable {
       crowd.start(distribution, nodes);
       while (!crowd.isOneCluster()) {
         if (System.nanoTime() - begun > PATIENCE_SECONDS * 1e9) {
-          throw new DemoFailure("not one cluster within " + PATIENCE_SECONDS + " s");
+          throw new DemoFailure(
+              "the nodes did not form one cluster within " + PATIENCE_SECONDS + " s");
         }
         Cluster.pause(1_000);
       }
@@ -50,8 +51,8 @@ final class CrowdBench implements AutoCloseable {
       long removed =
           crowd.names.stream().filter(name -> crowd.log(name).contains("event=removed")).count();
       return List.of(
-          new Figure("crowd", nodes + " daemons are one cluster", seconds, "s", "< 120", 1),
-          new Figure("crowd", "removed until a minute later", removed, "", "< 1", 1));
+          new Figure("crowd", nodes + " daemons form one cluster", seconds, "s", "< 120", 1),
+          new Figure("crowd", "nodes removed by one minute later", removed, "", "< 1", 1));
     }
   }
 
@@ -75,7 +76,7 @@ final class CrowdBench implements AutoCloseable {
   /** Whether the last that each has said of the members is that all are there and answer. */
   private boolean isOneCluster() {
     if (!daemons.stream().allMatch(Process::isAlive)) {
-      throw new DemoFailure("a daemon has ended");
+      throw new DemoFailure("a daemon exited");
     }
     String all = "event=membership members=" + names + " unreachable=[]";
     return names.stream()

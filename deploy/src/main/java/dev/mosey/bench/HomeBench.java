@@ -95,7 +95,7 @@ final class HomeBench {
       delete(directory);
     }
     return List.of(
-        new Figure("home", "lone submit, p50", lone.median(), "ms", "< 1", rounds),
+        new Figure("home", "single submit, p50", lone.median(), "ms", "< 1", rounds),
         new Figure(
             "home", "floor: 4 KiB appended and synced, p50", disk.median(), "ms", null, rounds),
         new Figure(

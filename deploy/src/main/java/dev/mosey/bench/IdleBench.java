@@ -26,9 +26,9 @@ final class IdleBench {
     cluster.startCosts.forEach(starts::add);
     return List.of(
         new Figure("idle", "start of three nodes", cluster.startMillis, "ms", "< 5000", 1),
-        new Figure("idle", "processor time of a start", starts.median(), "ms", null, 3),
+        new Figure("idle", "CPU time of a start", starts.median(), "ms", null, 3),
         new Figure("idle", "resident memory", resident.median(), "MiB", "< 150", 3),
-        new Figure("idle", "of one core", processor.median(), "%", "< 1", 3));
+        new Figure("idle", "CPU use of one core", processor.median(), "%", "< 1", 3));
   }
 
   private static double processorMillis(ProcessHandle daemon) {

@@ -45,7 +45,7 @@ final class ListBench {
     cluster.shell.run("mosq", "cancel", "--yes", "all");
     int count = lists.count();
     return List.of(
-        new Figure("list", "submits meanwhile", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),
+        new Figure("list", "concurrent submissions", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),
         new Figure("list", "mosq list, p50", lists.median(), "ms", "< 50", count),
         new Figure("list", "mosq list, p95", lists.quantile(0.95), "ms", null, count));
   }

@@ -80,7 +80,7 @@ final class LiveBench {
   static List<Figure> run(Cluster cluster, Path distribution, boolean quick, int most)
       throws IOException {
     if (!cluster.get("alpha", "nodes/alpha").path("labels").toString().contains("\"live\"")) {
-      return List.of(Figure.absent("live", "no program moves here as it is: features alpha"));
+      return List.of(Figure.absent("live", "live migration is unavailable on this machine"));
     }
     List<Figure> figures = new ArrayList<>(starts(cluster, quick ? QUICK_STARTS : STARTS));
     for (Size size : SIZES) {
@@ -109,7 +109,7 @@ final class LiveBench {
         orders.write("move\n");
         orders.flush();
         if (answers.readLine() == null) {
-          throw new DemoFailure("CRIU has not brought it back by hand");
+          throw new DemoFailure("the manual CRIU restore failed");
         }
         move(cluster, id, move);
       }
@@ -122,9 +122,9 @@ final class LiveBench {
     double ratio = pauses.median() / floor.median();
     String aim = size.mebibytes == 0 ? "< 1.3" : "< 1";
     return List.of(
-        new Figure("live", name + "by hand, p50", floor.median(), "ms", null, moves),
+        new Figure("live", name + "CRIU alone, p50", floor.median(), "ms", null, moves),
         new Figure("live", name + "pause, p50", pauses.median(), "ms", null, moves),
-        new Figure("live", name + "pause / by hand", ratio, "", aim, moves));
+        new Figure("live", name + "pause / CRIU alone", ratio, "", aim, moves));
   }
 
   private static String natives(Path distribution) {
@@ -151,14 +151,14 @@ final class LiveBench {
     return List.of(
         new Figure("live", "submit to start, p50", live.median(), "ms", null, pairs),
         new Figure("live", "the same with --move never, p50", plain.median(), "ms", null, pairs),
-        new Figure("live", "a start takes more, p50", more, "ms", "< 10", pairs));
+        new Figure("live", "added start latency, p50", more, "ms", "< 10", pairs));
   }
 
   /** As many as there were moves: the rest is the machine's. */
   private static Measurements longest(String said, int moves) {
     List<Long> gaps = said.lines().map(Long::parseLong).sorted(Comparator.reverseOrder()).toList();
     if (gaps.size() < moves) {
-      throw new DemoFailure("it stood still " + gaps.size() + " times in " + moves + " moves");
+      throw new DemoFailure("the program paused " + gaps.size() + " times in " + moves + " moves");
     }
     Measurements samples = new Measurements();
     gaps.subList(0, moves).forEach(micros -> samples.add(micros / 1e3));

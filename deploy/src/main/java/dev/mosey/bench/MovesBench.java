@@ -74,7 +74,7 @@ final class MovesBench {
     }
     cluster.shell.run("mosq", "cancel", id);
     if (samples.count() != counted) {
-      throw new DemoFailure(id + " told of " + samples.count() + " moves of " + counted);
+      throw new DemoFailure(id + " reported " + samples.count() + " moves of " + counted);
     }
     String aim = "< " + size.aimMillis;
     String name = "pause, image of " + size.name;

@@ -59,7 +59,7 @@ final class PipeBench implements AutoCloseable {
     // Who may come again has no pipes of its own: what goes through them goes from node to node.
     ways.put("a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
     Optional<String> ssh = ssh();
-    ssh.ifPresent(command -> ways.put("beside: a | ssh beta cat | c", command + " cat"));
+    ssh.ifPresent(command -> ways.put("baseline: a | ssh beta cat | c", command + " cat"));
     Map<String, Measurements> rates = new LinkedHashMap<>();
     for (int round = 0; round < rounds; round++) {
       for (Map.Entry<String, String> way : ways.entrySet()) {
@@ -75,7 +75,7 @@ final class PipeBench implements AutoCloseable {
     }
     List<Figure> figures = new ArrayList<>();
     String aim =
-        ssh.map(_ -> "> " + Math.round(rates.get("beside: a | ssh beta cat | c").median()))
+        ssh.map(_ -> "> " + Math.round(rates.get("baseline: a | ssh beta cat | c").median()))
             .orElse(null);
     rates.forEach(
         (way, samples) ->
@@ -85,10 +85,10 @@ final class PipeBench implements AutoCloseable {
                     way,
                     samples.median(),
                     "MB/s",
-                    way.startsWith("beside") ? null : aim,
+                    way.startsWith("baseline") ? null : aim,
                     samples.count())));
     if (ssh.isEmpty()) {
-      figures.add(Figure.absent(NAME, "beside: ssh (openssh-server is not installed)"));
+      figures.add(Figure.absent(NAME, "baseline: ssh (openssh-server is not installed)"));
     }
     return figures;
   }
@@ -145,7 +145,7 @@ final class PipeBench implements AutoCloseable {
         files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
       }
     } catch (IOException | DemoFailure left) {
-      System.err.println("bench: " + directory + " stays: " + left.getMessage());
+      System.err.println("bench: " + directory + " could not be removed: " + left.getMessage());
     }
   }
 

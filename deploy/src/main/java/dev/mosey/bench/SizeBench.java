@@ -35,10 +35,15 @@ final class SizeBench {
         new Figure("size", "opening " + jobs, large.millis, "ms", null, 1),
         new Figure("size", "heap of " + jobs, large.mebibytes, "MiB", null, 1),
         new Figure(
-            "size", "time, beside a tenth of them", large.millis / small.millis, "x", "< 12", 1),
+            "size",
+            "time, relative to a tenth of the jobs",
+            large.millis / small.millis,
+            "x",
+            "< 12",
+            1),
         new Figure(
             "size",
-            "heap, beside a tenth of them",
+            "heap, relative to a tenth of the jobs",
             large.mebibytes / small.mebibytes,
             "x",
             "< 12",

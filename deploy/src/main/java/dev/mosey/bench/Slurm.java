@@ -44,7 +44,7 @@ final class Slurm {
         return program + " is not installed";
       }
     }
-    return "root".equals(System.getProperty("user.name")) ? null : "it needs root";
+    return "root".equals(System.getProperty("user.name")) ? null : "needs root";
   }
 
   /** Starts it, with so many cores for each node; empty where it can't be run. */
@@ -156,7 +156,7 @@ final class Slurm {
         }
       }
     }
-    throw new DemoFailure("no row of " + count + " free ports was found for Slurm");
+    throw new DemoFailure("no range of " + count + " free ports was found for Slurm");
   }
 
   /** Queues bodies of these lengths on its idle nodes and waits for the last. */
@@ -185,7 +185,7 @@ final class Slurm {
     Path done = bodies.resolve("done");
     awaitFor(
         10 * PATIENCE_NANOS,
-        "Slurm's bodies",
+        "Slurm's jobs",
         () -> {
           String[] ended = done.toFile().list();
           return ended != null && ended.length == seconds.size();
@@ -205,7 +205,7 @@ final class Slurm {
     long deadline = System.nanoTime() + nanos;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
-        throw new DemoFailure("waited in vain for " + what);
+        throw new DemoFailure("timed out waiting for " + what);
       }
       Cluster.pause(50);
     }
@@ -253,7 +253,7 @@ final class Slurm {
     try {
       say("scancel", "-u", "root");
     } catch (IOException gone) {
-      System.err.println("bench: Slurm's jobs can't be cancelled: " + gone.getMessage());
+      System.err.println("bench: cannot cancel Slurm's jobs: " + gone.getMessage());
     }
     for (Process daemon : daemons.reversed()) {
       List<ProcessHandle> below;

@@ -58,7 +58,7 @@ final class SlurmBench {
       slurm.ifPresent(Slurm::close);
     }
     if (slurm.isEmpty() && Slurm.missing() != null) {
-      bench.figures.add(Figure.absent(NAME, "beside: Slurm (" + Slurm.missing() + ")"));
+      bench.figures.add(Figure.absent(NAME, "baseline: Slurm (" + Slurm.missing() + ")"));
     }
     return bench.figures;
   }
@@ -75,7 +75,7 @@ final class SlurmBench {
       List<String> ours = timed("", times, ours(work));
       if (slurm.isPresent()) {
         List<String> theirs =
-            timed("beside: Slurm, ", times, slurm.get().typed("bash", script.toString(), work));
+            timed("baseline: Slurm, ", times, slurm.get().typed("bash", script.toString(), work));
         different += differences(work, ours, theirs);
       }
     }

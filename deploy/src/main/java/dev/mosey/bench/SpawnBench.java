@@ -59,8 +59,8 @@ final class SpawnBench {
       Map<String, Way> ways = new LinkedHashMap<>();
       ways.put("keeper, 2 at once", count -> keep(keeper, count, 2));
       ways.put("keeper, 4 at once", count -> keep(keeper, count, 4));
-      ways.put("beside: xargs -P2", SpawnBench::xargs);
-      ways.put("beside: ProcessBuilder, 2 threads", SpawnBench::processBuilder);
+      ways.put("baseline: xargs -P2", SpawnBench::xargs);
+      ways.put("baseline: ProcessBuilder, 2 threads", SpawnBench::processBuilder);
       for (Way way : ways.values()) {
         way.run(spawns / 3);
       }
@@ -98,7 +98,7 @@ final class SpawnBench {
     }
     ends.await(parallel);
     if (ends.failed.get() > 0) {
-      throw new DemoFailure(ends.failed + " bodies failed");
+      throw new DemoFailure(ends.failed + " processes failed");
     }
   }
 
@@ -154,7 +154,7 @@ final class SpawnBench {
 
     void await(int count) throws InterruptedException {
       if (!free.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-        throw new DemoFailure("a body got lost");
+        throw new DemoFailure("timed out waiting for a process to exit");
       }
     }
 

@@ -47,9 +47,9 @@ final class ThroughputBench {
     List<Measured> ways = new ArrayList<>();
     ways.add(new Measured("one array", this::array, tasks, "> 500", "< 4"));
     ways.add(new Measured("one by one", this::singles, tasks / 2, null, null));
-    ways.add(new Measured("beside: xargs -P2", this::xargs, tasks, null, null));
+    ways.add(new Measured("baseline: xargs -P2", this::xargs, tasks, null, null));
     if (onPath("tsp")) {
-      ways.add(new Measured("beside: task-spooler", this::spooler, tasks / 10, null, null));
+      ways.add(new Measured("baseline: task-spooler", this::spooler, tasks / 10, null, null));
     }
     for (Measured each : ways) {
       each.way.run(each.count);

@@ -84,7 +84,7 @@ final class TypedBench {
     rates.forEach(
         (command, samples) -> {
           boolean ours = command.startsWith("mosq");
-          String what = (ours ? "" : "beside: ") + command + ", in a shell's loop";
+          String what = (ours ? "" : "baseline: ") + command + ", in a shell's loop";
           String aim = ours ? "> 100" : null;
           figures.add(new Figure(NAME, what, samples.median(), "/s", aim, samples.count()));
         });
@@ -100,17 +100,17 @@ final class TypedBench {
     all.put(
         "mosrun -r beta true",
         new Typed(cluster.shell.builder("mosrun", "-r", "beta", "true"), null));
-    all.put("beside: true", new Typed(new ProcessBuilder("true"), null));
+    all.put("baseline: true", new Typed(new ProcessBuilder("true"), null));
     if (slurm.isPresent()) {
-      all.put("beside: squeue", new Typed(slurm.get().typed("squeue"), null));
-      all.put("beside: srun true", new Typed(slurm.get().typed("srun", "true"), null));
+      all.put("baseline: squeue", new Typed(slurm.get().typed("squeue"), null));
+      all.put("baseline: srun true", new Typed(slurm.get().typed("srun", "true"), null));
     } else if (Slurm.missing() != null) {
-      figures.add(Figure.absent(NAME, "beside: Slurm (" + Slurm.missing() + ")"));
+      figures.add(Figure.absent(NAME, "baseline: Slurm (" + Slurm.missing() + ")"));
     }
     if (Files.isExecutable(Path.of("/usr/bin/tsp"))) {
-      all.put("beside: tsp -l", new Typed(new ProcessBuilder("/usr/bin/tsp", "-l"), null));
+      all.put("baseline: tsp -l", new Typed(new ProcessBuilder("/usr/bin/tsp", "-l"), null));
     } else {
-      figures.add(Figure.absent(NAME, "beside: tsp (it is not installed)"));
+      figures.add(Figure.absent(NAME, "baseline: tsp (it is not installed)"));
     }
     return all;
   }
@@ -138,7 +138,7 @@ final class TypedBench {
     ways.put("a | mosrun -r beta cat | c", "mosrun -r beta cat");
     // Who may come again has no pipes of its own: what goes through them goes from node to node.
     ways.put("as between machines: a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
-    ways.put("beside: a | cat | c", "cat");
+    ways.put("baseline: a | cat | c", "cat");
     Map<String, Measurements> rates = new LinkedHashMap<>();
     for (int turn = 0; turn < (quick ? 1 : PIPES); turn++) {
       for (Map.Entry<String, String> way : ways.entrySet()) {
@@ -150,7 +150,7 @@ final class TypedBench {
     List<Figure> figures = new ArrayList<>();
     rates.forEach(
         (way, samples) -> {
-          String aim = way.startsWith("beside") ? null : "> 150";
+          String aim = way.startsWith("baseline") ? null : "> 150";
           figures.add(new Figure(NAME, way, samples.median(), "MB/s", aim, samples.count()));
         });
     return figures;

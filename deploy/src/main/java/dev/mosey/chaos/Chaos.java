@@ -141,12 +141,12 @@ public final class Chaos {
   private static boolean proves(Options options) throws Exception {
     boolean all = true;
     for (Options.Without without : Options.Without.values()) {
-      say("without " + without.word() + ", so that something must be found broken");
+      say("without " + without.word() + ": expecting the checker to find a violation");
       boolean seen =
           play(options.without(without)).stream()
               .flatMap(List::stream)
               .anyMatch(each -> without.missed().contains(each.promise()));
-      say("without " + without.word() + ": " + (seen ? "seen" : "NOT SEEN"));
+      say("without " + without.word() + ": " + (seen ? "detected" : "NOT DETECTED"));
       all &= seen;
     }
     return all;
@@ -199,7 +199,7 @@ public final class Chaos {
     EnumSet<Plan.Needs> missing = EnumSet.of(Plan.Needs.NETWORKS, Plan.Needs.DISKS);
     missing.removeAll(ground.there());
     if (!missing.isEmpty()) {
-      say("without root here; faults left out: those that need " + missing);
+      say("not running as root; skipping the faults that need " + missing);
     }
     if (!ground.hasMachines()) {
       say("namespaces are unavailable here; the nodes share one machine's files");
@@ -207,7 +207,7 @@ public final class Chaos {
     // The first makes the key that the others then have; none of them alone is a cluster.
     nodes.getFirst().start();
     Path token = directory.resolve("key/token");
-    await("alpha has made the key", UP_SECONDS_MOST, () -> Files.exists(token));
+    await("alpha has created the cluster key", UP_SECONDS_MOST, () -> Files.exists(token));
     nodes.subList(1, nodes.size()).forEach(ChaosNode::start);
     awaitAll();
     FutureTask<Void> working = new FutureTask<>(crowd, null);
@@ -216,7 +216,7 @@ public final class Chaos {
     List<Witness.Line> lines;
     try (Pulse pulse = new Pulse(nodes, access)) {
       trouble.run((long) (options.minutes() * 60_000));
-      say("all is put right; waiting until every node is back and all work has ended");
+      say("all faults are repaired; waiting for all nodes to rejoin and all jobs to finish");
       awaitAll();
       crowd.close();
       working.get();
@@ -231,7 +231,8 @@ public final class Chaos {
     crowd.twice().forEach(each -> broken.add(new Broken(TWICE_SUBMITTED, "", each)));
     crowd
         .unheardOf(lines)
-        .forEach(id -> broken.add(new Broken(TWICE_SUBMITTED, id, "nobody was told of it")));
+        .forEach(
+            id -> broken.add(new Broken(TWICE_SUBMITTED, id, "no client received this job ID")));
     trouble.unseen().forEach(each -> broken.add(new Broken(DAMAGE_UNSEEN, "", each)));
     report(verdict, broken);
     return broken;
@@ -269,7 +270,7 @@ public final class Chaos {
     left.stream()
         .limit(STUCK_SHOWN)
         .flatMap(each -> doors.ask("GET", "jobs/" + each.id(), null, null).stream())
-        .forEach(answer -> say("has not ended: " + answer.text()));
+        .forEach(answer -> say("unfinished: " + answer.text()));
     return said;
   }
 
@@ -305,10 +306,10 @@ public final class Chaos {
         crowd.wanted().size(),
         cancelled,
         trouble.counts());
-    System.out.println("moved with what they had saved: " + verdict.moved());
+    System.out.println("migrations with saved state: " + verdict.moved());
     System.out.println("halted right before " + String.join(", ", trouble.halted()));
-    recoveries("home there all the time", verdict, true);
-    recoveries("home away meanwhile", verdict, false);
+    recoveries("home up throughout", verdict, true);
+    recoveries("home temporarily down", verdict, false);
     late(verdict);
     for (Judge.Promise promise : Judge.Promise.values()) {
       long count = broken.stream().filter(each -> each.promise() == promise).count();
@@ -328,8 +329,7 @@ public final class Chaos {
             .toList();
     System.out.printf(
         Locale.ROOT,
-        "attempts begun again, %s: %d; from the last sign of one to the next p50 %.1f s, p99 %.1f"
-            + " s, most %.1f s%n",
+        "restarted attempts, %s: %d; recovery time p50 %.1f s, p99 %.1f s, max %.1f s%n",
         where,
         sorted.size(),
         quantile(sorted, 0.5),
@@ -371,7 +371,8 @@ public final class Chaos {
     long until = System.nanoTime() + seconds * 1_000_000_000L;
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > until) {
-        StringBuilder said = new StringBuilder("not within " + seconds + " s: " + what);
+        StringBuilder said =
+            new StringBuilder("timed out after " + seconds + " s waiting until " + what);
         nodes.forEach(
             node -> said.append('\n').append(node.name()).append(": ").append(node.lastWords()));
         throw new DemoFailure(said.toString());

@@ -67,7 +67,7 @@ final class ChaosNode {
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
               .start();
     } catch (IOException e) {
-      throw new DemoFailure(name + " can't be started: " + e.getMessage());
+      throw new DemoFailure(name + " cannot be started: " + e.getMessage());
     }
   }
 
@@ -97,7 +97,7 @@ final class ChaosNode {
 
   private void await() {
     if (!endsWithin(END_SECONDS_MOST)) {
-      throw new DemoFailure(name + " does not end within " + END_SECONDS_MOST + " s");
+      throw new DemoFailure(name + " did not exit within " + END_SECONDS_MOST + " s");
     }
   }
 
@@ -173,7 +173,7 @@ final class ChaosNode {
       List<String> lines = Files.readAllLines(log);
       return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
     } catch (IOException e) {
-      return "its log can't be read: " + e.getMessage();
+      return "its log cannot be read: " + e.getMessage();
     }
   }
 }

@@ -176,7 +176,7 @@ final class Crowd implements Runnable {
     try {
       return Files.exists(file) ? Optional.of(Files.readAllLines(file)) : Optional.empty();
     } catch (IOException e) {
-      throw new DemoFailure(file + " can't be read: " + e.getMessage());
+      throw new DemoFailure(file + " cannot be read: " + e.getMessage());
     }
   }
 
@@ -309,7 +309,7 @@ final class Crowd implements Runnable {
         request.put("cwd", place.home.toString());
         request.put("retries", RETRIES_MANY);
       }
-      case JAVA -> throw new IllegalStateException("has no command");
+      case JAVA -> throw new IllegalStateException("a Java job has no command");
     }
     return request;
   }
@@ -409,7 +409,7 @@ final class Crowd implements Runnable {
       }
       if (answer.isPresent() && !full) {
         if (answer.get().status() != 201 && answer.get().status() != 200) {
-          throw new DemoFailure("a submit was refused: " + answer.get().body());
+          throw new DemoFailure("a submission was rejected: " + answer.get().body());
         }
         return Optional.of(answer.get().body().path("id").asText());
       }
@@ -459,7 +459,7 @@ final class Crowd implements Runnable {
       String key = each.getKey().key;
       Optional<String> id = submit(each.getKey(), () -> System.nanoTime() > until);
       if (id.isEmpty() && System.nanoTime() > until) {
-        throw new DemoFailure(key + " is asked for again, and not answered");
+        throw new DemoFailure(key + " was resubmitted, but no node answered");
       }
       // Without an id, what it waits for is lost, and the judge will say so.
       if (id.isPresent() && !id.get().equals(each.getValue())) {
@@ -473,7 +473,7 @@ final class Crowd implements Runnable {
     try {
       return Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ")[0]);
     } catch (IOException e) {
-      throw new DemoFailure("/proc/uptime can't be read: " + e.getMessage());
+      throw new DemoFailure("/proc/uptime cannot be read: " + e.getMessage());
     }
   }
 }

@@ -46,7 +46,7 @@ final class Damage {
         content.seek(at);
         content.write(before ^ 0x10);
       } catch (IOException e) {
-        throw new DemoFailure(file + " can't be spoilt: " + e.getMessage());
+        throw new DemoFailure(file + " could not be corrupted for the test: " + e.getMessage());
       }
     }
   }
@@ -73,7 +73,8 @@ final class Damage {
       log.seek(begin);
       log.write(record.array(), 0, Math.min(WRITTEN_BYTES, HEADER_BYTES + length - 1));
     } catch (IOException e) {
-      throw new DemoFailure(logs.getLast() + " can't be spoilt: " + e.getMessage());
+      throw new DemoFailure(
+          logs.getLast() + " could not be corrupted for the test: " + e.getMessage());
     }
   }
 

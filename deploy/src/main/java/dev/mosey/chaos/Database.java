@@ -117,7 +117,7 @@ final class Database implements AutoCloseable {
         throw new DemoFailure(program + " of PostgreSQL failed: status " + status);
       }
     } catch (IOException missing) {
-      throw new DemoFailure(program + " can't be run: " + missing.getMessage());
+      throw new DemoFailure(program + " cannot be run: " + missing.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");

@@ -61,7 +61,7 @@ final class Disks implements AutoCloseable {
       for (long written = 0; written < 2 * BYTES; written += bytes.length) {
         out.write(bytes);
       }
-      throw new DemoFailure("the disk of " + node + " does not get full");
+      throw new DemoFailure("the disk of " + node + " could not be filled");
     } catch (IOException full) {
       // that is what was wanted
     }
@@ -72,7 +72,7 @@ final class Disks implements AutoCloseable {
     try {
       Files.deleteIfExists(of(node).resolve(FILLER));
     } catch (IOException e) {
-      throw new DemoFailure("the disk of " + node + " stays full: " + e.getMessage());
+      throw new DemoFailure("the disk of " + node + " could not be freed: " + e.getMessage());
     }
   }
 

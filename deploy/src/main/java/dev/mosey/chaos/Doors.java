@@ -69,7 +69,7 @@ final class Doors {
       HttpRequest.BodyPublisher bytes = HttpRequest.BodyPublishers.ofFile(file);
       return ask(node, "PUT", path, bytes, "application/octet-stream", null);
     } catch (IOException missing) {
-      throw new DemoFailure(file + " can't be read");
+      throw new DemoFailure(file + " cannot be read");
     }
   }
 

@@ -168,22 +168,25 @@ final class Judge {
     TreeMap<Integer, Double> begun = new TreeMap<>();
     for (Line line : lines) {
       if (line.word() == Word.TWICE) {
-        found(Promise.DOUBLED, id, "another held its lock when " + line.incarnation() + " began");
+        found(
+            Promise.DOUBLED,
+            id,
+            "another attempt held the task's lock when attempt " + line.incarnation() + " started");
       } else if (line.word() == Word.START) {
         if (!begun.isEmpty()
             && begun.lastKey() >= line.incarnation()
             && !goesOn(kind, last, line)) {
-          found(Promise.WENT_BACK, id, line.incarnation() + " began after " + begun.lastKey());
+          found(Promise.WENT_BACK, id, line.incarnation() + " started after " + begun.lastKey());
         }
         if (last != null
             && last.word() == Word.LEFT
             && last.incarnation() == line.incarnation()
             && last.step() > line.step()) {
-          String what = line.incarnation() + " saved " + last.step() + " and began at ";
+          String what = line.incarnation() + " saved " + last.step() + " and started at ";
           found(Promise.FELL_BACK, id, what + line.step());
         }
         if (!begun.isEmpty() && kind == Kind.ONCE) {
-          found(Promise.BEGUN_AGAIN, id, line.incarnation() + " began after " + begun.lastKey());
+          found(Promise.BEGUN_AGAIN, id, line.incarnation() + " started after " + begun.lastKey());
         }
         if (last != null && !last.word().isLast() && kind != Kind.JAVA) {
           recovered(id, last.seconds(), line.seconds());
@@ -199,9 +202,9 @@ final class Judge {
             line.incarnation()
                 + " on "
                 + line.host()
-                + " ran on after "
+                + " was still running after "
                 + begun.lastKey()
-                + " began");
+                + " started");
       }
       last = line;
     }
@@ -243,7 +246,7 @@ final class Judge {
           line.word() == Word.START && line.incarnation() > later.getFirst().incarnation();
       boolean leased = !line.host().equals(home(wanted.id()));
       if (another || leased && line.seconds() > most) {
-        String what = line.incarnation() + (another ? " began on " : " was at work on ");
+        String what = line.incarnation() + (another ? " started on " : " was running on ");
         String when = "was cancelled at " + wanted.cancelledAt() + ", and ";
         found(Promise.CANCEL, wanted.id(), when + what + line.host() + " at " + line.seconds());
         return;
@@ -254,19 +257,22 @@ final class Judge {
   private void end(Wanted wanted, Said said, List<Line> lines) {
     String id = wanted.id();
     if (said == null) {
-      found(Promise.LOST, id, "nobody knows it");
+      found(Promise.LOST, id, "no node knows this job");
       return;
     }
     double allowed = endedWell(wanted.after());
     if (!lines.isEmpty() && lines.getFirst().seconds() < allowed) {
-      String what = "began at " + lines.getFirst().seconds() + ", but " + wanted.after();
-      found(Promise.TOO_EARLY, id, what + " had ended well at " + allowed);
+      String what = "started at " + lines.getFirst().seconds() + ", but " + wanted.after();
+      found(Promise.TOO_EARLY, id, what + " succeeded at " + allowed);
     }
     boolean ended = lines.stream().anyMatch(line -> line.word() == Word.END);
     switch (said.state()) {
       case "done" -> {
         if (!ended || said.exit() == null || said.exit() != 0) {
-          found(Promise.NOT_DONE, id, "is done with exit " + said.exit() + ", its end: " + ended);
+          found(
+              Promise.NOT_DONE,
+              id,
+              "is done with exit " + said.exit() + "; the job logged its completion: " + ended);
         }
         output(wanted, said, lines);
         if (!Double.isNaN(wanted.cancelledAt())) {
@@ -275,7 +281,7 @@ final class Judge {
       }
       case "cancelled" -> {
         if (wanted.tries() == 0 && allowed < Double.POSITIVE_INFINITY) {
-          found(Promise.WRONG_END, id, "nobody cancelled it");
+          found(Promise.WRONG_END, id, "is cancelled, but no client cancelled it");
         }
       }
       case "failed" -> {
@@ -332,7 +338,10 @@ final class Judge {
       expected.add(step + " of " + wanted.steps() + " by " + by.get(step));
     }
     if (!said.output().equals(expected)) {
-      found(Promise.OUTPUT, wanted.id(), "was kept as " + said.output() + ", not " + expected);
+      found(
+          Promise.OUTPUT,
+          wanted.id(),
+          "the stored output is " + said.output() + ", not " + expected);
     }
   }
 }

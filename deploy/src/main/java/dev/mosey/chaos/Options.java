@@ -33,27 +33,32 @@ record Options(
     boolean shared,
     boolean prove,
     Without without) {
-  private static final Option MINUTES = Option.value("--minutes", "N", "Of trouble (5).");
+  private static final Option MINUTES =
+      Option.value("--minutes", "N", "Inject faults for N minutes (default: 5).");
   private static final Option SEED =
-      Option.value("--seed", "S", "The same seed, the same faults (any).");
-  private static final Option LEASE = Option.value("--lease", "SECONDS", "Of each job (10).");
+      Option.value("--seed", "S", "Choose the faults from this seed (default: random).");
+  private static final Option LEASE =
+      Option.value("--lease", "SECONDS", "Set the lease of each job (default: 10).");
   private static final Option WORK =
-      Option.value("--work", "N", "Submitted jobs that may be unfinished at once (40).");
+      Option.value("--work", "N", "Keep up to N jobs unfinished at once (default: 40).");
   private static final Option STORE =
-      Option.value("--store", "KIND", "Where the nodes keep their jobs (embedded).")
+      Option.value("--store", "KIND", "Use the embedded (default) or postgresql job store.")
           .of(Values.words("embedded", "postgresql"));
   private static final Option WITHOUT =
-      Option.value("--without", "PROMISE", "Takes it back, to see that the judge notices.")
+      Option.value("--without", "MECHANISM", "Disable one safety mechanism, to test the checker.")
           .of(Values.words(Stream.of(Without.values()).map(Without::word).toList()));
   private static final Option PROVE =
-      Option.flag("--prove", "Takes back each promise in turn, and fails where that is not seen.");
+      Option.flag(
+          "--prove", "Disable each safety mechanism in turn, and fail if the checker misses one.");
 
   static final Command<?> COMMAND =
-      Command.named("chaos", "Five nodes on this machine under work and under faults")
+      Command.named("chaos", "Run jobs on five local nodes while injecting faults")
           .options(MINUTES, SEED, LEASE, WORK, STORE, WITHOUT, PROVE)
           .lenient()
           .exits(
-              "0:no promise was broken", "1:one was; logs and journals are kept", "2:wrong usage")
+              "0:no guarantee was violated",
+              "1:a guarantee was violated; logs and journals are kept",
+              "2:usage error")
           .examples("deploy/chaos --minutes 10 --seed 7", "deploy/chaos --prove --minutes 0.5");
 
   /** A promise that can be taken back. */

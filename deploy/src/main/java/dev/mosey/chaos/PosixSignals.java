@@ -18,7 +18,7 @@ final class PosixSignals {
               .start()
               .waitFor();
         } catch (IOException e) {
-          throw new DemoFailure("no signal can be sent: " + e.getMessage());
+          throw new DemoFailure("cannot send a signal: " + e.getMessage());
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
           throw new DemoFailure("interrupted");

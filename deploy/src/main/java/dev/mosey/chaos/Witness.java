@@ -147,7 +147,7 @@ final class Witness {
                 words[4],
                 Integer.parseInt(words[5])));
       } catch (RuntimeException garbled) {
-        throw new IOException(file + " has a line that no job writes: " + text, garbled);
+        throw new IOException(file + " has a malformed line: " + text, garbled);
       }
     }
     return lines;

@@ -34,7 +34,7 @@ public final class CleanUp implements AutoCloseable {
         try {
           each.close();
         } catch (RuntimeException failed) {
-          System.err.println("not all could be removed: " + failed.getMessage());
+          System.err.println("clean-up failed: " + failed.getMessage());
         }
       }
     }

@@ -107,8 +107,8 @@ public final class Demo {
     }
     String boards = spread();
 
-    await("all boards", () -> allEnded(boards), () -> "the boards: " + running());
-    say("now the files without Mosey, one after the other, to compare");
+    await("all N-queens tasks", () -> allEnded(boards), () -> "N-queens: " + running());
+    say("processing the same files without Mosey, one at a time, for comparison");
     Map<Path, String> expected =
         DemoWork.locally(files, done -> progress(done + " of " + files.size()));
     return compare(boards, pipeline, compressing, files, expected);
@@ -120,7 +120,7 @@ public final class Demo {
     if (!able.path("labels").toString().contains("live")) {
       String cure = able.path("live_cure").asText();
       say(
-          "left out: a program that knows nothing of it can't move here: "
+          "skipping live migration, which is unavailable on this machine: "
               + able.path("live").asText()
               + (cure.isEmpty() ? "" : " (" + cure + ")"));
       return null;
@@ -150,7 +150,7 @@ public final class Demo {
                 killed().getFileName().toString())
             .strip();
     await("the pipeline to run", () -> state(id).equals("running"), this::running);
-    say(id + ": seq | xz | xz -d | sha256sum, again and again, on " + host(id));
+    say(id + ": running seq | xz | xz -d | sha256sum in a loop on " + host(id));
     for (String to : host(id).equals("beta") ? WAY_FROM_BETA : WAY) {
       say("  " + shell.json("migrate", id, to).path("message").asText());
     }
@@ -173,14 +173,14 @@ public final class Demo {
   private String spread() throws InterruptedException {
     for (int round = 0; round < ROUNDS_MAX; round++) {
       String id = startBoards();
-      await("a board to move", () -> movesOf(id) > 0 || allEnded(id), this::running);
+      await("an N-queens task to migrate", () -> movesOf(id) > 0 || allEnded(id), this::running);
       if (movesOf(id) > 0) {
-        say("a board has moved while it ran; " + running());
+        say("the load balancer migrated a running N-queens task; " + running());
         return id;
       }
       say(id + " finished before a migration paid off, as can happen on a busy machine");
     }
-    throw new DemoFailure("the balancer migrated no board in " + ROUNDS_MAX + " rounds");
+    throw new DemoFailure("the balancer migrated no task in " + ROUNDS_MAX + " rounds");
   }
 
   private String startBoards() throws InterruptedException {
@@ -208,16 +208,16 @@ public final class Demo {
                 Integer.toString(DemoWork.QUEENS))
             .strip();
     await(
-        "two boards to run on alpha",
+        "two N-queens tasks to run on alpha",
         () -> runningBy(id).getOrDefault("alpha", 0) >= 2,
         this::running);
     say(
         id
             + ": "
             + BOARDS
-            + " boards of "
+            + " tasks that solve "
             + DemoWork.QUEENS
-            + " queens began on alpha; now beta takes guests");
+            + " queens started on alpha; beta now accepts tasks too");
     shell.run("mosctl", "noblock", "beta");
     return id;
   }
@@ -249,7 +249,7 @@ public final class Demo {
                 "sh",
                 "{}")
             .strip();
-    say(id + ": " + files.size() + " files in alpha's directory are compressed and hashed");
+    say(id + ": " + files.size() + " files in alpha's directory are being compressed and hashed");
     await(
         "half of the files",
         () ->
@@ -258,7 +258,7 @@ public final class Demo {
         () -> howFar(id, files.size()));
     killGamma();
     await("all files", () -> allEnded(id), () -> howFar(id, files.size()));
-    say("all files are done, those that gamma had begun as well");
+    say("all files are done, including those that gamma had started");
     return id;
   }
 
@@ -266,8 +266,8 @@ public final class Demo {
     cluster.kill("gamma");
     Files.createFile(killed());
     say(
-        "killed gamma with -9; what it ran goes on elsewhere when its lease of 5 s has lapsed,"
-            + " from its last checkpoint if it has one");
+        "killed gamma with SIGKILL; when their 5 s leases expire, its tasks restart on other nodes,"
+            + " from a checkpoint if they have one");
   }
 
   private String compare(
@@ -304,8 +304,8 @@ public final class Demo {
     table.printMoves();
     System.out.printf(
         Locale.ROOT,
-        "%n%d moves, for which programs stood still for %.2f s in all; a node lost with %d tasks on"
-            + " it, and nobody had to do anything.%n",
+        "%n%d migrations with a total downtime of %.2f s; %d tasks recovered automatically from a"
+            + " lost node.%n",
         table.moves(),
         table.pauseSeconds(),
         table.restarts());
@@ -396,7 +396,7 @@ public final class Demo {
   /** What runs where now. */
   private String running() {
     Map<String, Integer> running = runningBy(null);
-    return running.isEmpty() ? "nothing runs yet" : "running: " + DemoTables.words(running);
+    return running.isEmpty() ? "nothing is running yet" : "running: " + DemoTables.words(running);
   }
 
   private void say(String line) {

@@ -58,7 +58,7 @@ final class DemoWork {
           MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
       return HexFormat.of().formatHex(hash);
     } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every JDK has it", missing);
+      throw new IllegalStateException("every JDK has SHA-256", missing);
     }
   }
 
@@ -89,7 +89,7 @@ final class DemoWork {
           file,
           new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip());
       if (!process.waitFor(60, TimeUnit.SECONDS) || process.exitValue() != 0) {
-        throw new DemoFailure("compressing " + file + " here failed");
+        throw new DemoFailure("compressing " + file + " locally failed");
       }
     }
     return hashes;

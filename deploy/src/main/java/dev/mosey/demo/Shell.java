@@ -77,7 +77,7 @@ public final class Shell {
       if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new DemoFailure(
-            String.join(" ", command) + " did not end within " + PATIENCE_SECONDS + " s");
+            String.join(" ", command) + " did not exit within " + PATIENCE_SECONDS + " s");
       }
       if (process.exitValue() != 0) {
         throw new DemoFailure(
@@ -89,7 +89,7 @@ public final class Shell {
       }
       return said;
     } catch (IOException e) {
-      throw new DemoFailure(command[0] + " can't be run: " + e.getMessage());
+      throw new DemoFailure(command[0] + " cannot be run: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new DemoFailure("interrupted");

@@ -57,11 +57,11 @@ public final class WordCount implements Program<WordCount.State> {
   @Override
   public State start(List<String> arguments, Context context) {
     if (arguments.isEmpty()) {
-      throw new IllegalArgumentException("which directory?");
+      throw new IllegalArgumentException("the directory argument is missing");
     }
     int top = 20;
     if (arguments.size() > 1) {
-      top = Arguments.integer(arguments, 1, "how many words", 0, 1_000_000);
+      top = Arguments.integer(arguments, 1, "the number of words", 0, 1_000_000);
     }
     String root = Path.of(arguments.get(0)).toAbsolutePath().normalize().toString();
     return new State(new ArrayList<>(List.of(root)), 0, 0, 0, new TreeMap<>(), top);
@@ -84,7 +84,7 @@ public final class WordCount implements Program<WordCount.State> {
       }
       return Step.next(read(state, path));
     } catch (IOException e) {
-      context.printError("left out: " + e + "\n");
+      context.printError("skipped: " + e + "\n");
       state.pending().removeLast();
       return Step.next(at(state, 0, state.files(), state.bytes()));
     }

@@ -12,8 +12,10 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The task log and the latency histograms of a real home actor. */
+@Isolated("Homes in other tests write to the same logger")
 class HomeMonitoringTest {
   @TempDir Path directory;
 

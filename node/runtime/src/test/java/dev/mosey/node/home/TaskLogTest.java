@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.event.Level;
 
+@Isolated("Homes in other tests write to the same logger")
 class TaskLogTest {
   private final CapturedTaskLog captured = new CapturedTaskLog();
   private final TaskLog log = new TaskLog();

@@ -13,7 +13,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 
 /** {@code mosq list}, {@code listall}, {@code locallist}, {@code locallistall}. */
@@ -25,8 +28,9 @@ final class ListVerbs {
       Option.value(
           "--state",
           "STATE,..",
-          "List only jobs in these states: waiting, held, starting, running, moving, frozen, done,"
-              + " failed, cancelled, lost, unknown.");
+          "List only jobs in these states: waiting (or pending), held, starting, running, moving"
+              + " (or migrating), frozen, done (or succeeded, completed), failed, cancelled, lost,"
+              + " unknown.");
   static final Option LIMIT = Option.value("--limit", "N", "Print at most N rows.");
   static final Option HOME =
       Option.value("--home", "NODE", "List only jobs submitted on this node.").of(Values.NODE);
@@ -44,6 +48,9 @@ final class ListVerbs {
           "cancelled",
           "lost",
           "unknown");
+
+  private static final Map<String, String> STATE_ALIASES =
+      Map.of("pending", "waiting", "migrating", "moving", "succeeded", "done", "completed", "done");
 
   /** More rows nobody reads, and a tool has no memory for. */
   private static final int ROWS_USUAL = 10_000;
@@ -137,14 +144,19 @@ final class ListVerbs {
     return run.in().has(ELEMENTS) ? Elements.opened(run, page) : page;
   }
 
+  /** Converts the value of {@code --state} to the state names of the HTTP API. */
   static String states(String typed) {
-    for (String state : typed.split(",")) {
+    Set<String> states = new LinkedHashSet<>();
+    for (String word : typed.split(",")) {
+      String lowerCase = word.toLowerCase(Locale.ROOT);
+      String state = STATE_ALIASES.getOrDefault(lowerCase, lowerCase);
       if (!STATES.contains(state)) {
         throw Failure.usage(
-            "unknown state '" + state + "'", "use one of " + String.join(", ", STATES));
+            "unknown state '" + word + "'", "use one of " + String.join(", ", STATES));
       }
+      states.add(state);
     }
-    return typed;
+    return String.join(",", states);
   }
 
   private static void print(Run run, List<JsonValue> items) {

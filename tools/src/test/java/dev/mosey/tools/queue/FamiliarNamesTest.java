@@ -39,6 +39,16 @@ class FamiliarNamesTest extends ToolTestBase {
   }
 
   @Test
+  void stateFiltersAcceptTheTermsOfHelpAndSlurm() {
+    node.on("GET /jobs?state=waiting%2Cmoving&scope=cluster&ended=true&limit=500", PAGE);
+    node.on("GET /history?sum=user&state=done%2Cfailed", "{\"items\":[]}");
+    assertThat(typist.types("mosq ls --state PENDING,migrating -o quiet"))
+        .isEqualTo(new Seen(0, "alpha.18\nalpha.17\n", ""));
+    assertThat(typist.types("mosq history --sum user --state succeeded,COMPLETED,failed").status())
+        .isZero();
+  }
+
+  @Test
   void statusPrintsTheSummaryOrTheDetailsOfAJob() {
     node.on("GET /jobs?mine=true&scope=cluster&limit=500", PAGE);
     node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");

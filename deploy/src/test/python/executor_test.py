@@ -132,13 +132,13 @@ class Calls(unittest.TestCase):
 
     def test_what_cannot_be_sent_is_said_and_harms_no_other_call(self):
         good = self.pool.submit(times, 1)
-        with self.assertRaisesRegex(Exception, "can't be sent.*exist only where"):
+        with self.assertRaisesRegex(Exception, "cannot send.*cannot be pickled"):
             self.call(times, threading.Lock())
-        with self.assertRaisesRegex(Exception, "can't be sent"):
+        with self.assertRaisesRegex(Exception, "cannot send"):
             self.call(lambda: (x for x in "ab"))
         self.assertEqual(good.result(60), 7)
         code = compile("0", "", "eval")
-        with self.assertRaisesRegex(mosey.Error, "another Python.*python="):
+        with self.assertRaisesRegex(mosey.Error, "different Python.*python="):
             mosey._function(b"old" + importlib.util.MAGIC_NUMBER[3:], code, None, "f", None)
 
     def test_only_the_call_that_ends_its_interpreter_fails(self):
@@ -171,7 +171,7 @@ class Calls(unittest.TestCase):
                 warnings.simplefilter("always")
                 pool.submit(lambda: open("b", "w").close()).result(60)
                 pool.shutdown()
-            self.assertIn(" left b in a folder", str(said[0].message))
+            self.assertIn(" left b in a temporary directory", str(said[0].message))
         with mosey.Executor(cwd=self.folder) as pool:
             self.assertEqual(pool.submit(os.getcwd).result(60), self.folder)
 

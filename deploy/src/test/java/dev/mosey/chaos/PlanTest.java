@@ -102,7 +102,7 @@ class PlanTest {
     assertThatThrownBy(() -> options("--minutes", "soon"))
         .hasMessage("--minutes takes a number from 0.1 to 10000.0, not 'soon'");
     assertThatThrownBy(() -> options("--without", "luck"))
-        .hasMessage("--without must be one of leases, sync, cut-back, was 'luck'");
+        .hasMessage("invalid value 'luck' for --without: expected one of leases, sync, cut-back");
   }
 
   private static Options options(String... words) {

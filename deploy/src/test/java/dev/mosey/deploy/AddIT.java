@@ -213,15 +213,16 @@ class AddIT {
         .satisfiesExactly(
             open -> assertThat(open).startsWith("pc1  joined: "),
             two -> assertThat(two).matches("pc2  failed: .*:17355.* open the port on pc2.*"),
-            none -> assertThat(none).startsWith("pc3  failed: no machine of this name"));
-    assertThat(said.err()).contains("listens on this machine only: opening at 198.18.5.10");
+            none -> assertThat(none).startsWith("pc3  failed: cannot resolve the host name"));
+    assertThat(said.err())
+        .contains("listens on loopback only; restarting to listen on 198.18.5.10");
     assertThat(nodes()).containsExactlyInAnyOrder("pc0", "pc1");
     on("pc0", "mosq submit --wait --on pc1 -- id -u").ok();
     assertThat(on("pc0", "mosq logs last").line()).isEqualTo(Integer.toString(UID));
 
     on("pc2", "nft insert rule inet filter input tcp dport 17355 accept").ok();
     Said again = on("pc0", "moskey add ann@pc1 ann@pc2").ok();
-    assertThat(again.out()).contains("pc1  is a node already: ", "pc2  joined: ");
+    assertThat(again.out()).contains("pc1  already a node: ", "pc2  joined: ");
     assertThat(nodes()).containsExactlyInAnyOrder("pc0", "pc1", "pc2");
   }
 

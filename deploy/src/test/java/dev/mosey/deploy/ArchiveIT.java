@@ -132,7 +132,9 @@ class ArchiveIT {
         .contains("slots", "stream", "store");
     assertThat(unpacked.run("mosconf", "--set", "slots").err())
         .contains(
-            "hint: " + unpacked.programs().resolveSibling("conf/reference.conf") + " has them");
+            "hint: see "
+                + unpacked.programs().resolveSibling("conf/reference.conf")
+                + " for all settings");
   }
 
   @Test
@@ -152,7 +154,7 @@ class ArchiveIT {
       Path home = copy(mosey);
       Files.writeString(home.resolve("lib/cache"), "a file where the folder belongs");
       Said said = mosey.run(home.resolve("libexec/make-caches").toString()).ok();
-      assertThat(said.err()).contains("can't be written").hasLineCount(1);
+      assertThat(said.err()).contains("cannot write to").hasLineCount(1);
     }
   }
 }

@@ -34,7 +34,7 @@ class BackupIT {
       String node = held.substring(0, held.indexOf('.'));
       Path backup = mosey.folder().resolve("monday");
       assertThat(mosey.run("mosctl", "backup", backup.toString()).ok().out())
-          .isEqualTo(node + " has a backup in " + backup + "\n");
+          .isEqualTo(node + " was backed up to " + backup + "\n");
       Said again = mosey.run("mosctl", "backup", backup.toString());
       assertThat(again.status()).isEqualTo(1);
       assertThat(again.err()).contains("exists").contains("hint: ").doesNotContain("Exception");
@@ -53,7 +53,7 @@ class BackupIT {
       assertThat(mosey.run("mosq", "logs", held).ok().out()).isEqualTo("later\n");
       String next = mosey.run("mosq", "submit", "--", "true").ok().line();
       assertThat(number(next)).as("no id comes again").isGreaterThan(number(lost) + 1000);
-      assertThat(mosey.run("mosq", "show", lost).err()).contains("there is no " + lost);
+      assertThat(mosey.run("mosq", "show", lost).err()).contains("no such job: " + lost);
       restored.destroy();
       assertThat(restored.waitFor(60, TimeUnit.SECONDS)).isTrue();
       anotherNodeAdoptsIt(mosey, node, disk, lost, held);
@@ -78,7 +78,7 @@ class BackupIT {
       Installation mosey, String node, Path disk, String ended, String held) throws IOException {
     daemon(mosey, "other");
     assertThat(mosey.run("mosctl", "adopt", disk.toString(), "other").ok().out())
-        .isEqualTo("other has opened the job records of " + node + "\n");
+        .isEqualTo("other adopted the job records of " + node + "\n");
     mosey.await(
         ended + " to be there", () -> mosey.run("mosq", "show", ended).status(), s -> s == 0);
     assertThat(mosey.state(ended)).isEqualTo("done");

@@ -60,7 +60,7 @@ class BodyDefectsIT {
     mosey.run("mosq", "wait", id).ok();
     Said kept = mosey.run("sh", "-c", "mosq logs " + id + " | wc -c");
     assertThat(kept.line()).isEqualTo(Long.toString(KEPT_BYTES));
-    assertThat(kept.err()).contains(id + " wrote more than is kept: its stdout is truncated");
+    assertThat(kept.err()).contains(id + " exceeded the output limit: its stdout is truncated");
     assertThat(peakBytes(mosey.daemon("alpha").pid())).isLessThan(FLOOD_BYTES);
   }
 

@@ -69,7 +69,7 @@ class ChaosIT {
       Said said = mosey.run(mosey.root().resolve("deploy/chaos").toString(), "--minuets", "3");
       assertThat(said.status()).isEqualTo(2);
       assertThat(said.err())
-          .contains("chaos: chaos has no option --minuets")
+          .contains("chaos: unknown option --minuets")
           .contains("hint: did you mean --minutes?");
     }
   }

@@ -26,16 +26,16 @@ class ConfigurationIT {
       second.run("setpe", "-w", address).ok();
       assertThat(second.run("setpe", "-o", "quiet").ok().line()).isEqualTo(address);
       Path file = Path.of(second.environment().get("MOSEY_KEY_DIR"), "mosd.conf");
-      assertThat(Files.readString(file)).startsWith("# Settings of").contains("mosd.seed = [");
+      assertThat(Files.readString(file)).startsWith("# Settings for").contains("mosd.seed = [");
       assertThat(second.run("mos_checkconf").ok().line())
-          .isEqualTo("mos_checkconf: " + file + " is fine");
+          .isEqualTo("mos_checkconf: " + file + " is valid");
 
       second.run("mosixd", "start", "--name", "beta").ok();
       assertThat(second.json("mosctl", "status").path("items")).hasSize(2);
       assertThat(first.json("mosctl", "status").path("items")).hasSize(2);
 
       Said off = second.run("setpe", "-off").ok();
-      assertThat(off.err()).contains("beta will read it at the next start");
+      assertThat(off.err()).contains("run 'mosixd restart' to apply the new list to beta");
       assertThat(second.run("setpe", "-o", "quiet").ok().line()).isEmpty();
     }
   }

@@ -39,7 +39,7 @@ class DemoIT {
       assertThat(said.err()).isEmpty();
       assertThat(lines.getFirst()).contains("on three simulated machines that share no files");
       assertThat(lines).anyMatch(line -> line.contains("3 nodes are up: alpha, beta, gamma"));
-      assertThat(lines).anyMatch(line -> line.contains("killed gamma with -9"));
+      assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");
       int results = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
       // ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK: three jobs, and every result is a task's.

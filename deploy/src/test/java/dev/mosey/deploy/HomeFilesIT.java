@@ -144,7 +144,7 @@ class HomeFilesIT {
     Said unexported = inProject("cd data; mosq submit --on gamma -- true; mosq cancel last");
     assertThat(unexported.err()).contains("export the directory with --files .");
     assertThat(inProject("ln -s \"$PWD\" /var/tmp/back; mosrun --files /var/tmp/back true").err())
-        .contains("/var/tmp/back is a link into another exported directory");
+        .contains("/var/tmp/back is a symbolic link into another exported directory");
   }
 
   @Test
@@ -157,10 +157,9 @@ class HomeFilesIT {
       assertThat(inProject(way.formatted(data) + " -r beta cat " + data + "/input").ok().line())
           .isEqualTo("pc-alpha");
     }
-    assertThat(inProject("mosrun --files /etc true").err())
-        .contains("/etc belongs to the operating system");
+    assertThat(inProject("mosrun --files /etc true").err()).contains("/etc is a system directory");
     assertThat(inProject("mosrun --files nowhere true").err())
-        .contains("there is no directory 'nowhere'");
+        .contains("no such directory: 'nowhere'");
     assertThat(inProject("mosrun --files local --files . true").err())
         .contains("cannot be combined");
   }

@@ -68,9 +68,9 @@ class LauncherTest {
   void withoutAJdk25ItSaysWhatToInstall() throws Exception {
     assertThat(started(Map.of("JAVA_HOME", machine.resolve("gone").toString())).lines())
         .containsExactly(
-            "mosq: needs a JDK 25 and found none in JAVA_HOME, PATH or /usr/lib/jvm",
-            "hint: install one, for instance a package named"
-                + " openjdk-25-jdk-headless or temurin-25-jdk",
+            "mosq: cannot find JDK 25 in JAVA_HOME, PATH or /usr/lib/jvm",
+            "hint: install JDK 25, for example the package openjdk-25-jdk-headless or"
+                + " temurin-25-jdk",
             "1");
   }
 

@@ -138,7 +138,7 @@ class LiveFilesIT {
       job.start(
           "py \"import socket; s = socket.socket(socket.AF_UNIX); s.connect('service'); ready()\"");
       try (SocketChannel connection = service.accept()) {
-        assertThat(job.order("save")).contains("a service of this machine through " + path);
+        assertThat(job.order("save")).contains("a service on this node through " + path);
         assertThat(connection.isOpen()).isTrue();
         job.finish();
       }
@@ -230,7 +230,7 @@ class LiveFilesIT {
     job.start("exec 5<~/data; ready; cat <&5").save();
 
     assertThat(job.restore("beta"))
-        .isEqualTo("lost /home/user/data is not the file that the job was using");
+        .isEqualTo("lost /home/user/data on this node is not the file that the job was using");
     assertThat(job.restore("gamma")).contains("/home/user/data", "No such file");
     job.on("gamma", "echo new >~/data").ok();
     assertThat(job.restore("gamma")).isEqualTo("up");
@@ -249,7 +249,8 @@ class LiveFilesIT {
   void aJobNeverWritesToACopyOfItsFile(String redirection) throws IOException {
     copyToAlphaAndBeta("copied");
     job.start("exec 5" + redirection + "~/copied; ready; echo more >&5; tail -1 ~/copied").save();
-    assertThat(job.restore("beta")).startsWith("lost /home/user/copied is not the file");
+    assertThat(job.restore("beta"))
+        .startsWith("lost /home/user/copied on this node is not the file");
     assertThat(job.restore("alpha")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("more\n");
   }
@@ -259,7 +260,8 @@ class LiveFilesIT {
     copyToAlphaAndBeta("input");
     job.on("beta", "echo diff >~/input; touch -d 2020-01-01 ~/input").ok();
     job.start("exec 5<~/input; ready; cat <&5").save();
-    assertThat(job.restore("beta")).startsWith("lost /home/user/input is not the file");
+    assertThat(job.restore("beta"))
+        .startsWith("lost /home/user/input on this node is not the file");
   }
 
   @Test
@@ -267,7 +269,7 @@ class LiveFilesIT {
     job.on("beta", "echo precious >~/log").ok();
     job.start("exec 5>~/log; ready").save();
 
-    assertThat(job.restore("beta")).startsWith("lost /home/user/log is not the file");
+    assertThat(job.restore("beta")).startsWith("lost /home/user/log on this node is not the file");
     assertThat(job.on("beta", "cat ~/log").out()).isEqualTo("precious\n");
   }
 
@@ -297,7 +299,8 @@ class LiveFilesIT {
     job.on("beta", "mkdir ~/entered; echo beta >~/entered/data").ok();
     job.start("cd ~/entered; (cd \"$OLDPWD\"; ready); cat data").save();
 
-    assertThat(job.restore("beta")).endsWith("entered is not the directory that the job was using");
+    assertThat(job.restore("beta"))
+        .endsWith("entered on this node is not the directory that the job was using");
     assertThat(job.restore("alpha")).isEqualTo("up");
     assertThat(job.finish()).isEqualTo("alpha\n");
   }

@@ -222,7 +222,8 @@ class LiveIT {
     assertThat(said.out())
         .as(said.err())
         .isEqualTo("143\n\"state\":\"frozen\"\nfirst\nsecond\n7\n");
-    assertThat(said.err()).contains("stands at a checkpoint\nhint: mosrun -R state.2 goes on");
+    assertThat(said.err())
+        .contains("was checkpointed and stopped\nhint: run 'mosrun -R state.2' to resume");
     assertThat(folder.resolve("begun")).hasSize(1);
     assertThat(folder.resolve("state.1")).hasContent("the user's own");
   }
@@ -403,7 +404,7 @@ class LiveIT {
             "f=$TMPDIR/$(printf '\\377'); echo a >$f; echo ready; after step; cat $f; rm $f; echo"
                 + " gone; after go");
 
-    assertThat(mosey.run("migrate", id, "out").err()).contains("is not in UTF-8");
+    assertThat(mosey.run("migrate", id, "out").err()).contains("is not valid UTF-8");
     Files.createFile(folder.resolve("step"));
     awaitOutput(id, "gone\n");
     mosey.run("migrate", id, "out").ok();
@@ -550,7 +551,7 @@ class LiveIT {
     Files.delete(failsAt);
     Files.createFile(go);
     assertThat(said.status()).as(said.toString()).isOne();
-    assertThat(said.err()).contains(target + ": CRIU could not bring it back");
+    assertThat(said.err()).contains(target + ": CRIU failed to restore the job");
     mosey.run("mosq", "wait", id).ok();
     assertThat(host(id)).isEqualTo(host);
     assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo(Installation.numbers(40));
@@ -574,7 +575,7 @@ class LiveIT {
     String host = host(id);
     Installation.Said said = mosey.run("migrate", id, host.equals("alpha") ? "beta" : "alpha");
     assertThat(said.status()).isNotZero();
-    assertThat(said.err()).contains("it uses a terminal");
+    assertThat(said.err()).contains("the job uses a terminal");
     Files.createFile(go);
     mosey.run("mosq", "wait", id).ok();
     assertThat(mosey.run("mosq", "logs", id).out()).isEqualTo("writing\ndone\n");

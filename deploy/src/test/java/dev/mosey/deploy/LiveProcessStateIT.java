@@ -148,7 +148,7 @@ class LiveProcessStateIT {
         print(libc.epoll_wait(libc.epoll_create1(0), ctypes.create_string_buffer(16), 1, 1500))'
         """);
 
-    assertThat(job.order("keep")).isEqualTo("unable it uses a terminal");
+    assertThat(job.order("keep")).isEqualTo("unable the job uses a terminal");
     assertThat(job.finish()).isEqualTo("0\n");
   }
 
@@ -383,7 +383,7 @@ class LiveProcessStateIT {
 
     if (Files.exists(job.folder().resolve("newer-kernel"))
         && job.criuVersion().matches("(?s)Version: 4\\.[01]\\b.*")) {
-      assertThat(job.order("save")).contains("this kernel wants CRIU 4.2");
+      assertThat(job.order("save")).contains("need CRIU 4.2 or later on this kernel");
     } else {
       job.migrate("beta");
     }

@@ -137,12 +137,12 @@ class MonIT {
     types("n");
     sees("nothing was done");
     types("M", to, "Enter", "y");
-    sees(id + " moved " + from + " -> " + to + " in ");
+    sees(id + " migrated from " + from + " to " + to + " in ");
     types("Enter");
     sees("host " + to + ", home ");
     sees("the move in its ledger", seen -> seen.contains(" ms hand ") && seen.contains("MOVED"));
     types("Escape", "4");
-    sees("moves, the newest first");
+    sees("migrations, newest first");
     types("q");
     isAsBefore("ended 0");
     mosey.run("mosq", "cancel", id).ok();
@@ -153,10 +153,10 @@ class MonIT {
     starts("mon -m");
     assertThat(sees("> alpha up ")).contains("memory in use").doesNotContain("SLOTS");
     types("Down", "B", "y");
-    sees("beta takes no guests");
+    sees("beta is blocked and accepts no new tasks");
     sees("beta as blocked", screen -> screen.contains("> beta  blocked "));
     types("N", "y");
-    sees("beta takes guests");
+    sees("beta accepts new tasks");
     types("a");
     tmux("resize-window", "-x", "200", "-y", "50");
     String wide = sees("SLOTS");
@@ -164,7 +164,7 @@ class MonIT {
     tmux("resize-window", "-x", "60", "-y", "10");
     sees("a small screen", screen -> !screen.contains("SLOTS") && screen.contains("> beta "));
     types("Enter");
-    sees("utilisation");
+    sees("slots in use");
     tmux("resize-window", "-x", "80", "-y", "24");
     types("C-c");
     isAsBefore("ended 0");
@@ -185,15 +185,15 @@ class MonIT {
     starts("mon --every 500ms --node " + node("beta"));
     assertThat(sees("2 of 2 nodes up").lines().findFirst().orElseThrow()).contains(" beta ");
     mosey.kill9("beta");
-    sees("beta does not answer any more: asking alpha");
+    sees("beta is unreachable; switched to alpha");
     sees("beta away", screen -> screen.contains("1 of 2 nodes up"));
     mosey.kill9("alpha");
-    String screen = sees("no node could be reached");
+    String screen = sees("no node is reachable");
     assertThat(screen).contains("1 of 2 nodes up", "> alpha up ");
     mosey.run("mosixd", "start", "--local", "2").ok();
     sees(
         "its answers again",
-        seen -> !seen.contains("could be reached") && seen.contains("2 of 2 nodes up"));
+        seen -> !seen.contains("is reachable") && seen.contains("2 of 2 nodes up"));
     types("q");
     isAsBefore("ended 0");
   }
@@ -209,7 +209,7 @@ class MonIT {
     starts("mon --every 1h");
     sees(id);
     types("4");
-    sees("moves, the newest first");
+    sees("migrations, newest first");
     String from = mosey.json("mosq", "show", id).path("host").asText();
     String to = from.equals("alpha") ? "beta" : "alpha";
     mosey.run("migrate", id, to).ok();
@@ -258,9 +258,9 @@ class MonIT {
     types("Escape", "g", "be");
     sees("> beta ");
     types("Enter", "z", "m");
-    assertThat(sees("memory in use")).contains("load (+ ~ frozen)", "[\u2588").doesNotContain("#");
+    assertThat(sees("memory in use")).contains("load (~ = frozen)", "[\u2588").doesNotContain("#");
     types("h");
-    sees("paint anew");
+    sees("redraw");
     tmux("resize-window", "-x", "80", "-y", "10");
     sees("lines 1-7 of 20");
     types("End");
@@ -276,7 +276,7 @@ class MonIT {
     assertThat(once.out()).startsWith(" Mosey  2 of ").contains("  alpha ", "  beta ");
     assertThat(once.out()).doesNotContain("\033");
     types("clear; TERM=dumb mon", "Enter");
-    sees("hint: mon --once prints one screen");
+    sees("hint: run 'mon --once' to print a single snapshot");
     assertThat(mosey.json("mon").path("nodes")).hasSize(2);
     String link = mosey.run("mon", "--web").ok().line();
     assertThat(link).matches("http://127\\.0\\.0\\.1:\\d+/#token=\\S+");

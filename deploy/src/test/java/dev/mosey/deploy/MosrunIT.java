@@ -203,11 +203,11 @@ class MosrunIT {
     assertThat(said.ok().out().lines().distinct()).as("the same process").hasSize(1);
     Said missing = shell("native no-such-program-anywhere");
     assertThat(missing.status()).isEqualTo(127);
-    assertThat(missing.err()).isEqualTo("native: no-such-program-anywhere is not here\n");
+    assertThat(missing.err()).isEqualTo("native: no-such-program-anywhere: command not found\n");
     Files.writeString(mosey.folder().resolve("data"), "no program");
     Said data = shell("native ./data");
     assertThat(data.status()).isEqualTo(126);
-    assertThat(data.err()).isEqualTo("native: ./data can't be executed\n");
+    assertThat(data.err()).isEqualTo("native: ./data: cannot execute: permission denied\n");
   }
 
   @Test

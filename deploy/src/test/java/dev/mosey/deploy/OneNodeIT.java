@@ -202,7 +202,7 @@ class OneNodeIT {
         new Wrong[] {
           new Wrong(2, "--no-such-option", "mosq", "submit", "--no-such-option", "--", "true"),
           new Wrong(2, "submti", "mosq", "submti"),
-          new Wrong(1, "no node nowhere", "mosq", "show", "nowhere.17"),
+          new Wrong(1, "no such node: nowhere", "mosq", "show", "nowhere.17"),
           new Wrong(
               1,
               "999999",
@@ -210,7 +210,7 @@ class OneNodeIT {
               "show",
               mosey.json("mosctl", "status").path("items").path(0).path("name").asText()
                   + ".999999"),
-          new Wrong(1, "no file 'file'", "mosq", "submit", "--in", "file", "--", "true"),
+          new Wrong(1, "no such file: 'file'", "mosq", "submit", "--in", "file", "--", "true"),
           new Wrong(3, "127.0.0.1:1", "mosq", "--node", "http://127.0.0.1:1", "list"),
         }) {
       Said said = mosey.run(wrong.command());

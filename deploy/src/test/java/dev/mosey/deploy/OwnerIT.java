@@ -131,14 +131,14 @@ class OwnerIT {
     mosey.await(
         "others to know why",
         () -> mosey.json("mosctl", "--node", mosey.url("alpha"), "status", "beta").toString(),
-        said -> said.contains("its owner is at the keyboard"));
+        said -> said.contains("the owner is at the keyboard"));
     mosey.await("its state", () -> mosey.state(guest), "frozen"::equals);
     assertThat(mosey.json("mosq", "show", guest).path("cause").asText()).isEqualTo("owner_active");
     String waits = submit("alpha", "true");
     mosey.await(
         "who waits to be told why",
         () -> mosey.run("mosq", "why", waits).ok().out(),
-        why -> why.contains("not accepting guests: its owner is at the keyboard"));
+        why -> why.contains("not accepting guests: the owner is at the keyboard"));
     mosey.run("mosq", "wait", submit("beta", "true")).ok();
 
     lastKeyAt("9 seconds ago");

@@ -220,7 +220,7 @@ class PageIT extends OpenPage {
     mosey.await("it to run on", () -> mosey.state(id), "running"::equals);
     press("Freeze");
     press("Resume");
-    sees(".said", "goes on");
+    sees(".said", "resume");
     press("Cancel");
     press("Yes, cancel");
     sees(".job .badge", "cancelled");
@@ -237,7 +237,7 @@ class PageIT extends OpenPage {
     type("dialog [type=radio]", Keys.SPACE);
     sees("dialog .forecast", "The task ");
     press("Start migration");
-    sees(".said", held + " moved");
+    sees(".said", held + " migrated");
     assertThat(host(held)).isNotEqualTo(before);
   }
 
@@ -246,14 +246,14 @@ class PageIT extends OpenPage {
     open("node/gamma");
     try {
       press("Block");
-      sees(".said", "gamma takes no guests");
+      sees(".said", "gamma is blocked and accepts no new tasks");
       sees(".badge", "blocked");
       press("Drain");
       sees("dialog", "accept no new tasks");
       press("Drain node");
       sees(".badge", "draining");
       press("Reopen");
-      sees(".said", "gamma takes guests");
+      sees(".said", "gamma accepts new tasks");
       sees(".badge", "open");
     } finally {
       mosey.run("mosctl", "undrain", "gamma");

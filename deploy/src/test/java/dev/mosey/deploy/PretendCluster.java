@@ -50,7 +50,7 @@ final class PretendCluster implements AutoCloseable {
             "processes", page(processes, i -> process(i, machines, now)),
             "jobs", page(200, i -> waiting(i, now)),
             "history", page(30, i -> ended(i, now)),
-            "why", Json.bytes(Map.of("reason", "queued", "summary", "200 tasks wait at n0")),
+            "why", Json.bytes(Map.of("reason", "queued", "summary", "200 tasks pending on n0")),
             "curves", Json.bytes(curves(seconds, machines, processes)));
     try {
       server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -118,7 +118,7 @@ final class PretendCluster implements AutoCloseable {
 
   private static Object waiting(int i, String now) {
     Map<String, Object> job = job(1_000_000 + i, "waiting", now);
-    job.put("reason", "no node has room");
+    job.put("reason", "no node has free capacity");
     return job;
   }
 

@@ -122,7 +122,7 @@ class RestartIT {
       assertThat(mosey.daemon(node).pid()).as(node).isEqualTo(daemons.get(node));
     }
     String next = installAnother().toString();
-    assertThat(mosey.run("mosctl", "restart", "beta").ok().out()).contains("runs on");
+    assertThat(mosey.run("mosctl", "restart", "beta").ok().out()).contains("keep running");
     Path began = Path.of("/proc", daemons.get("beta").toString(), "cmdline");
     mosey.await(
         "beta to be the other version",
@@ -168,7 +168,7 @@ class RestartIT {
     try {
       Installation.Said said = mosey.run("mosixd", "restart");
       assertThat(said.status()).isEqualTo(1);
-      assertThat(said.err()).contains("alpha goes on").contains("mosd.slots");
+      assertThat(said.err()).contains("not restarting alpha").contains("mosd.slots");
       assertThat(mosey.run("mosixd", "status").status()).as("all run").isZero();
     } finally {
       Files.delete(file);

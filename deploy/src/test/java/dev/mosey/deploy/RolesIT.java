@@ -61,12 +61,14 @@ class RolesIT {
         mosey
             .run("mosq", "submit", "--wait", "--need", "gpu=2", "--where", "ssd", "--", "true")
             .ok();
-    assertThat(said.err()).doesNotContain("no node can run this");
+    assertThat(said.err()).doesNotContain("no node can currently run this job");
     JsonNode job = mosey.json("mosq", "show", said.line());
     assertThat(job.path("resources").path("gpu").asInt()).isEqualTo(2);
     assertThat(job.path("where")).extracting(JsonNode::asText).containsExactly("ssd");
     Said tape = mosey.run("mosq", "submit", "--where", "ssd,tape", "--", "true").ok();
-    assertThat(tape.err()).contains("no node can run this now: ").contains("lacks the label tape");
+    assertThat(tape.err())
+        .contains("no node can currently run this job: ")
+        .contains("lacks the label tape");
     assertThat(mosey.run("mosq", "why", tape.line(), "beta").ok().out())
         .contains("lacks the label tape");
     Said gpus = mosey.run("mosq", "submit", "--need", "gpu=3", "--", "true").ok();
@@ -92,7 +94,7 @@ class RolesIT {
     assertThat(mosey.run("features", "beta").ok().out()).startsWith("beta\n").contains("slots: ");
     Said nobody = mosey.run("features", "delta");
     assertThat(nobody.status()).isEqualTo(1);
-    assertThat(nobody.err()).startsWith("features: there is no node delta\nhint: ");
+    assertThat(nobody.err()).startsWith("features: no such node: delta\nhint: ");
   }
 
   @Test
@@ -104,7 +106,7 @@ class RolesIT {
       assertThat(wrong.status()).isEqualTo(1);
       assertThat(wrong.err().lines().filter(line -> line.startsWith("mos_checkconf: "))).hasSize(2);
       Files.writeString(file, "mosd.slots = 3\n");
-      assertThat(mosey.run("mos_checkconf", file.toString()).ok().line()).endsWith(" is fine");
+      assertThat(mosey.run("mos_checkconf", file.toString()).ok().line()).endsWith(" is valid");
     } finally {
       Files.delete(file);
     }

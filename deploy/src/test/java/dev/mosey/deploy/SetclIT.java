@@ -77,7 +77,7 @@ class SetclIT {
 
   @Test
   void aPartnersGuestsMakeRoomForTheOwnersAtOnceAndLoseNothing() throws IOException {
-    refused("ends in no number", "setcl", "bio", "--nodes", "beta..beta9,gamma");
+    refused("must end in a number", "setcl", "bio", "--nodes", "beta..beta9,gamma");
     mosey.run("setcl", "bio", "--nodes", "beta,gamma", "--priority", "45").ok();
     all("main", "bio");
     at("beta", "setcl", "main", "--priority", "60").ok();
@@ -138,8 +138,8 @@ class SetclIT {
         at("alpha", "mosq", with(holds, "submit", "-a", "1-3", "--move", "restart")).ok().line();
     mosey.await("the first to run", () -> mosey.state(id + ".1"), "running"::equals);
     assertThat(mosey.run("mosq", "why", id + ".3", "beta").ok().out())
-        .contains("cluster bio takes no jobs of cluster main");
-    refused("cluster bio takes no jobs of cluster main", "migrate", id + ".1", "beta");
+        .contains("cluster bio does not accept jobs from cluster main");
+    refused("cluster bio does not accept jobs from cluster main", "migrate", id + ".1", "beta");
     mosey.run("touch", "refused").ok();
     mosey.run("mosq", "wait", id).ok();
     for (int task = 1; task <= 3; task++) {
@@ -168,7 +168,8 @@ class SetclIT {
     JsonNode chem = mosey.json("setcl").path("items").path(2);
     assertThat(chem.path("nodes").asText()).isEqualTo("x1..x20");
     assertThat(chem.path("may_come").asBoolean()).isFalse();
-    refused("gamma would be in bio and in", "setcl", "chem", "--nodes", "x1..x20,gamma");
+    refused(
+        "gamma cannot be in two clusters: bio and", "setcl", "chem", "--nodes", "x1..x20,gamma");
     mosey.run("setcl", "chem", "-off").ok();
     all("main", "bio");
   }

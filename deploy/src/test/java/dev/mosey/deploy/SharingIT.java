@@ -231,7 +231,7 @@ class SharingIT {
       String token = parts[0] + "." + forged + "." + parts[2];
       assertThat(ask(token, "GET", "/mosey/v1/jobs", null).status()).as(changed).isEqualTo(401);
     }
-    refused("--days must be from 1 to 366", "moskey", "token", "--days", "367");
+    refused("for --days: expected 1 to 366", "moskey", "token", "--days", "367");
   }
 
   @Test
@@ -302,7 +302,7 @@ class SharingIT {
     assertThat(token(ANN)).startsWith("mosey-user.");
     // Whoever is sent to a socket that is not root's tells it nothing.
     Said lured = as(ANN, "env", "MOSEY_LOGIN=" + own, "mosq", "list");
-    assertThat(lured.err()).contains("is not root's");
+    assertThat(lured.err()).contains(", not to root");
     assertThat(lured.status()).isEqualTo(1);
     trying.join();
   }

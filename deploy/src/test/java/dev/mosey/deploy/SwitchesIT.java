@@ -88,7 +88,7 @@ class SwitchesIT {
     String own = patient("beta", "alpha", until);
     String guest = patient("alpha", "beta", until);
     assertThat(mosey.run("mosctl", "isolate", "beta").ok().out())
-        .contains("beta gave 1 process away; has 1 process of its own back");
+        .contains("beta migrated 1 task to other nodes; brought back 1 of its own processes");
     assertThat(host(own)).isEqualTo("beta");
     assertThat(host(guest)).isIn("alpha", "gamma");
     mosey.await(
@@ -120,7 +120,7 @@ class SwitchesIT {
     String own = patient("gamma", "alpha", until);
     Said early = mosey.run("mosctl", "retire", "gamma", "--deadline", "1s");
     assertThat(early.status()).isEqualTo(1);
-    assertThat(early.err()).contains("gamma still has " + own);
+    assertThat(early.err()).contains("still on gamma: " + own);
     mosey.await(
         "gamma to be known as draining",
         () -> mosey.json("mosctl", "status", "gamma").at("/items/0/mode").asText(),
@@ -148,7 +148,8 @@ class SwitchesIT {
             .at("/items/0/left_out")
             .asText();
     mosey.run("touch", "left-out").ok();
-    assertThat(why).contains("tasks in a row failed there at once", "ended with status 1");
+    assertThat(why)
+        .contains("tasks in a row failed immediately on this node", "exited with status 1");
     assertThat(mosey.run("mosq", "wait", id).status()).isEqualTo(1);
     long failed = mosey.json("mosq", "show", id).at("/tasks/failed").asLong();
     assertThat(failed).as("a host that fails quickly must not take all").isBetween(5L, 20L);

@@ -80,7 +80,7 @@ class ThreeNodesIT {
     String script =
         "id=$(mosq submit --begin +1s --move restart -- sleep 300); migrate $id out; moved=$?;"
             + " mosq cancel $id; exit $moved";
-    assertThat(mosey.run("sh", "-c", script).ok().out()).contains(" moved ");
+    assertThat(mosey.run("sh", "-c", script).ok().out()).contains(" migrated from ");
   }
 
   @Test
@@ -271,11 +271,12 @@ class ThreeNodesIT {
     assertThat(mosey.json("tune", "costs").path("items").toString())
         .contains(measured.path("measured_at").asText());
     assertThat(mosey.run("tune", "costs").ok().out()).containsPattern("beta +gamma +\\d");
-    assertThat(mosey.run("prep_tune", "gamma").ok().out()).contains("gamma can be measured");
+    assertThat(mosey.run("prep_tune", "gamma").ok().out())
+        .contains("gamma is ready to be measured");
     Said nobody = mosey.run("tune", "measure", "delta");
     assertThat(nobody.status()).isEqualTo(1);
-    assertThat(nobody.err()).contains("there is no node delta");
+    assertThat(nobody.err()).contains("no such node: delta");
     assertThat(mosey.run("tune", "measure", "--from", "beta", "beta").err())
-        .contains("there is no way from beta to itself");
+        .contains("cannot measure a link from beta to itself");
   }
 }

@@ -129,7 +129,7 @@ class UpgradeIT {
       String host = mosey.json("mosq", "show", moving).path("host").asText();
       String next = NODES.get((NODES.indexOf(host) + 1) % NODES.size());
       assertThat(mosey.run("migrate", moving, next).ok().out())
-          .contains(String.format(Locale.ROOT, "%s moved %s -> %s", moving, host, next));
+          .contains(String.format(Locale.ROOT, "%s migrated from %s to %s", moving, host, next));
     }
 
     Files.writeString(until, "");

@@ -87,7 +87,7 @@ class VerbsIT {
     assertThat(mosey.run("mosq", "wait", id).status()).isZero();
     Said late = mosey.run("mosq", "exec", id, "--", "true");
     assertThat(late.status()).isEqualTo(125);
-    assertThat(late.err()).contains(id + " does not run: it is done");
+    assertThat(late.err()).contains(id + " is not running: its state is done");
   }
 
   @Test

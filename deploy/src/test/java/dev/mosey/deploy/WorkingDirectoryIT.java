@@ -72,7 +72,7 @@ class WorkingDirectoryIT {
     assertThat(submitted.err()).contains(CONFINED, "MOSEY_FILES=local").doesNotContain("--files");
     assertThat(mosey.run("mosq", "why", id).ok().out()).contains(CONFINED);
     assertThat(mosey.run("mosq", "why", id, "beta").ok().out())
-        .contains("its /var/tmp/project is not the same directory as on alpha");
+        .contains("directory /var/tmp/project is not shared with alpha");
     mosey.run("mosq", "cancel", id).ok();
   }
 
@@ -87,7 +87,7 @@ class WorkingDirectoryIT {
     mosey.run("mosq", "cancel", id).ok();
 
     assertThat(toBeta.status()).isOne();
-    assertThat(toBeta.err()).contains("is not the same directory as on alpha");
+    assertThat(toBeta.err()).contains("is not shared with alpha");
     assertThat(out.err()).contains(CONFINED);
     assertThat(host).isEqualTo("alpha");
   }
@@ -124,7 +124,7 @@ class WorkingDirectoryIT {
   void theWarningForNamedNodesSaysWhatWillHappen() {
     String dryRun = "mosq submit --dry-run --on ";
     assertThat(inProject(dryRun + "alpha,beta --move live -- true").ok().err())
-        .contains("not shared with beta", "among other files if it migrates");
+        .contains("not shared with beta", "sees different files after a migration");
     assertThat(inProject(dryRun + "alpha,beta -- true").ok().err())
         .contains("not shared with beta")
         .doesNotContain("migrates");

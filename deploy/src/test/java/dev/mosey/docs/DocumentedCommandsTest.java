@@ -88,7 +88,7 @@ class DocumentedCommandsTest {
       boolean typed = text.indexOf(' ') > 0 && tools.containsKey(words(text).getFirst());
       if (typed) {
         // In a sentence a command may stand for itself, without what it is about.
-        isUnderstood(text, " is missing");
+        isUnderstood(text, "missing argument ");
       }
     }
   }

@@ -153,7 +153,7 @@ class WrongInputTest extends ToolTestBase {
     node.on("GET /tunes", 200, "<html>hello</html>");
     assertThat(typist.types("tune").err())
         .isEqualTo(
-            "tune: "
+            "tune: unexpected response from "
                 + node.url()
                 + ": not valid JSON\nhint: check that the address belongs to a Mosey node\n");
   }

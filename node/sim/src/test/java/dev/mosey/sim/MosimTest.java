@@ -59,35 +59,35 @@ class MosimTest {
     assertThat(run("run", "--json", "--fast")).isEqualTo(2);
     assertThat(out.toString(StandardCharsets.UTF_8))
         .isEqualTo(
-            "{\"error\":{\"code\":\"usage\",\"hint\":\"mosim run --help lists the options\","
-                + "\"message\":\"mosim run has no option --fast\"}}\n");
+            "{\"error\":{\"code\":\"usage\",\"hint\":\"run 'mosim run --help' to list the"
+                + " options\",\"message\":\"unknown option --fast\"}}\n");
     assertThat(err.size()).isZero();
   }
 
   @ParameterizedTest
   @CsvSource({
-    "fly, no verb 'fly'",
-    "run --fast, no option --fast",
-    "run --seed, needs a value",
-    "run -o, needs a value",
-    "run -o xml, was 'xml'",
-    "run --seed x, must be a number",
-    "run --nodes 1, must be a number from 2",
-    "run nothing, was 'nothing'",
-    "run poisson bursty, 'bursty' is too much",
-    "run --policy best, was 'best'",
+    "fly, unknown subcommand 'fly'",
+    "run --fast, unknown option --fast",
+    "run --seed, requires a value",
+    "run -o, requires a value",
+    "run -o xml, invalid value 'xml'",
+    "run --seed x, expected an integer",
+    "run --nodes 1, expected an integer from 2",
+    "run nothing, invalid value 'nothing'",
+    "run poisson bursty, unexpected argument 'bursty'",
+    "run --policy best, invalid value 'best'",
     "run --tunes differential, expected NAME=VALUE",
-    "run --tunes differential=-1, not a number",
+    "run --tunes differential=-1, expected a number",
     "run --trace /nonexistent/trace, /nonexistent/trace",
-    "paper rock, was 'rock'",
-    "compare --check fast, was 'fast'",
+    "paper rock, invalid value 'rock'",
+    "compare --check fast, invalid value 'fast'",
     "compare bag --check threshold --seeds 1, at least two seeds",
     "'compare bag --check static --policies static,random', requires all baseline policies",
     "curve --tune speed, speed: ",
-    "curve --values 0;x, not a number",
-    "curve scale, was 'scale'",
-    "protocol fast, 'fast' is too much",
-    "protocol --nodes 1, must be a number from 2",
+    "curve --values 0;x, expected a number",
+    "curve scale, invalid value 'scale'",
+    "protocol fast, unexpected argument 'fast'",
+    "protocol --nodes 1, expected an integer from 2",
   })
   void wrongUsageGetsOneLineAndAHint(String line, String message) {
     assertThat(run(line.split(" "))).isEqualTo(2);

@@ -196,7 +196,7 @@ public final class JsonText {
   }
 
   private IllegalArgumentException wrong(String what) {
-    return new IllegalArgumentException("not valid JSON: " + what + " at position " + at);
+    return new IllegalArgumentException("invalid JSON: " + what + " at position " + at);
   }
 
   /** Writes a value on one line. */

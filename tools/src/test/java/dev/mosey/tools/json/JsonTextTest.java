@@ -62,7 +62,7 @@ class JsonTextTest {
   void refusesWhatIsNotJson(String text) {
     assertThatThrownBy(() -> JsonText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("not valid JSON: ");
+        .hasMessageStartingWith("invalid JSON: ");
   }
 
   @Test

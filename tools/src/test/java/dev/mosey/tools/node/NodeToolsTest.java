@@ -454,7 +454,7 @@ class NodeToolsTest extends ToolTestBase {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
     node.on("GET /nodes?limit=500", NODES.replace("10.0.0.5", "127.0.0.1"));
     assertThat(typist.types("moskey invite").err())
-        .startsWith("moskey: every node listens on this machine only");
+        .startsWith("moskey: all nodes listen on loopback only");
     assertThat(typist.types("moskey invite --seed 10.1.1.1:17355").status()).isZero();
   }
 }

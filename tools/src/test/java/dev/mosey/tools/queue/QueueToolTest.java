@@ -125,7 +125,7 @@ class QueueToolTest extends ToolTestBase {
     assertThat(typist.input("one\nt\0wo\n").types("mosq submit --each-line - -- echo {}").err())
         .isEqualTo(
             """
-            mosq: standard input:2: there is a zero byte, which no text has
+            mosq: standard input:2: not a text file: found a NUL byte
             hint: use --null for a list written by find -print0
             """);
     assertThat(node.asked()).isEmpty();

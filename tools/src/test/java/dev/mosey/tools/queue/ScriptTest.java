@@ -93,7 +93,7 @@ class ScriptTest extends ToolTestBase {
       value = {
         "--cors 4 | 2 | unknown option --cors",
         "--time-limit soon | 2 | invalid value 'soon' for --time-limit ",
-        "-a 9-1 | 2 | an array needs ",
+        "-a 9-1 | 2 | an array range needs ",
         "--name \"a b | 2 | missing closing \"",
         "--name b | 2 | --name was given more than once",
         "--need gpu=x | 2 | invalid value 'gpu=x' for --need: expected NAME or NAME=N",

@@ -242,7 +242,8 @@ class FrontTest {
     script(
         "leaving",
         "mkdir gone; cd gone; rmdir ../gone; exec %s/bin/%s true\n".formatted(home, tool));
-    String message = ": the current directory is gone\nhint: cd to one that is there\n";
+    String message =
+        ": the current directory no longer exists\nhint: change to an existing directory\n";
     assertThat(types("", "../libexec/leaving")).isEqualTo(new Seen(status, "", tool + message));
   }
 
@@ -282,7 +283,9 @@ class FrontTest {
     Seen seen = types("", "mosq", "submit", "true");
     assertThat(seen.status()).isEqualTo(1);
     assertThat(seen.out()).isEmpty();
-    assertThat(seen.err()).startsWith("mosq: the tool server ended: whether it was done");
+    assertThat(seen.err())
+        .startsWith(
+            "mosq: lost the connection to the background tool server; the command may or may not");
   }
 
   @Test

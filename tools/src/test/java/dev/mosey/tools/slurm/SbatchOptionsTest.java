@@ -81,7 +81,7 @@ class SbatchOptionsTest extends ToolTestBase {
   @Test
   void aPartitionThatIsNotThereIsPassedOver() throws IOException {
     assertThat(submit("-p long").err())
-        .isEqualTo("sbatch: passed over, for it means nothing here: --partition\n");
+        .isEqualTo("sbatch: ignoring options that have no effect in Mosey: --partition\n");
     assertThat(JsonText.parse(node.asked().getLast().body()).has("where")).isFalse();
   }
 

@@ -134,7 +134,7 @@ class SlurmClientsTest extends ToolTestBase {
                     "-D",
                     directory.toString(),
                     "--wrap=echo \"{}\""));
-    String note = "sbatch: passed over, for it means nothing here: --account\n";
+    String note = "sbatch: ignoring options that have no effect in Mosey: --account\n";
     assertThat(seen).isEqualTo(new Seen(0, "17804355691\n", note));
     JsonValue body = submitted();
     assertThat(body.text("stdout_file")).isEqualTo("/logs/%j.log");

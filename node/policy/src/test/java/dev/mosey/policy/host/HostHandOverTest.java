@@ -119,7 +119,8 @@ class HostHandOverTest {
     assertThat(effects)
         .singleElement()
         .isInstanceOfSatisfying(
-            GuestsEffect.MoveOver.class, over -> assertThat(over.failed()).contains("restarts"));
+            GuestsEffect.MoveOver.class,
+            over -> assertThat(over.failed()).contains("is restarting"));
   }
 
   @Test

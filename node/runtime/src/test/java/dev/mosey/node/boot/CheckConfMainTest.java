@@ -60,15 +60,27 @@ class CheckConfMainTest {
     assertThat(out.size()).isZero();
     assertThat(said())
         .contains(
-            "mos_checkconf: mosd.conf:6: there is no setting mosd.lod",
-            "mos_checkconf: mosd.conf:2: mosd.slots = many is not a whole number",
-            "mos_checkconf: mosd.conf:3: mosd.processes.nice = 55 must be between 0 and 19",
+            "mos_checkconf: mosd.conf:6: no such setting: mosd.lod",
+            "mos_checkconf: mosd.conf:2: invalid value 'many' for mosd.slots: expected a whole"
+                + " number",
+            "mos_checkconf: mosd.conf:3: invalid value '55' for mosd.processes.nice: must be"
+                + " between 0 and 19",
             "mos_checkconf: mosd.conf:4: report-pause is longer than report-every",
-            "mos_checkconf: mosd.conf:5: mosd.books.poison-after = -3 must be between 0 and 100",
-            "mos_checkconf: mosd.conf:7: mosd.schedule.enquiries = 9999 must be between 0 and 256")
-        .anyMatch(line -> line.startsWith("mos_checkconf: mosd.conf:8: mosd.stream.stall = 0s"))
-        .anyMatch(line -> line.startsWith("mos_checkconf: mosd.conf:9: mosd.store.books.open"))
-        .anyMatch(line -> line.startsWith("mos_checkconf: MOSD_SPEED: mosd.speed = quick"));
+            "mos_checkconf: mosd.conf:5: invalid value '-3' for mosd.books.poison-after: must be"
+                + " between 0 and 100",
+            "mos_checkconf: mosd.conf:7: invalid value '9999' for mosd.schedule.enquiries: must be"
+                + " between 0 and 256")
+        .anyMatch(
+            line ->
+                line.startsWith(
+                    "mos_checkconf: mosd.conf:8: invalid value '0s' for mosd.stream.stall"))
+        .anyMatch(
+            line ->
+                line.startsWith(
+                    "mos_checkconf: mosd.conf:9: invalid value '3' for mosd.store.books.open"))
+        .anyMatch(
+            line ->
+                line.startsWith("mos_checkconf: MOSD_SPEED: invalid value 'quick' for mosd.speed"));
     assertThat(said()).filteredOn(line -> line.startsWith("mos_checkconf: ")).hasSize(9);
   }
 
@@ -77,7 +89,7 @@ class CheckConfMainTest {
     Path file = file("mosd { slots = 3, processes.nice = 7 }\n");
     assertThat(check(Map.of(), file.toString())).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8))
-        .isEqualTo("mos_checkconf: " + file + " is fine\n");
+        .isEqualTo("mos_checkconf: " + file + " is valid\n");
     assertThat(check(Map.of("MOSD_CONFIG", file.toString()))).isZero();
     assertThat(err.size()).isZero();
   }
@@ -90,7 +102,7 @@ class CheckConfMainTest {
     assertThat(faults.findValuesAsText("code")).containsExactly("refused", "refused");
     assertThat(faults.findValuesAsText("message"))
         .first()
-        .isEqualTo(file + ":1: there is no setting mosd.slotz");
+        .isEqualTo(file + ":1: no such setting: mosd.slotz");
     assertThat(faults.at("/0/hint").asText()).isEqualTo("did you mean mosd.slots?");
     out.reset();
     assertThat(check(Map.of("MOSEY_FORMAT", "json"), file("mosd.slots = 3\n").toString())).isZero();
@@ -106,16 +118,19 @@ class CheckConfMainTest {
   void namesThePlaceOfAFileThatIsNotWellFormed() throws IOException {
     assertThat(check(Map.of(), file("mosd {\n  slots = 3\n").toString())).isEqualTo(1);
     assertThat(said()).hasSize(2).first().asString().startsWith("mos_checkconf: mosd.conf:");
-    assertThat(said().getLast()).startsWith("hint: what is wrong after it");
+    assertThat(said().getLast())
+        .startsWith("hint: fix this error and try again; the rest of the file");
   }
 
   @Test
   void refusesAFileThatIsNotThereAndOptionsThatItDoesNotHave() {
     assertThat(check(Map.of(), directory.resolve("none").toString())).isEqualTo(1);
-    assertThat(said()).first().asString().contains("none can't be read");
+    assertThat(said()).first().asString().contains("cannot read configuration file 'none'");
     assertThat(check(Map.of(), "--fast")).isEqualTo(2);
     assertThat(check(Map.of(), "-o", "xml")).isEqualTo(2);
     assertThat(said())
-        .contains("mos_checkconf: --output must be one of table, wide, json, quiet, was 'xml'");
+        .contains(
+            "mos_checkconf: invalid value 'xml' for --output: expected one of table, wide, json,"
+                + " quiet");
   }
 }

@@ -60,8 +60,8 @@ class ConfigureMainTest {
     assertThat(said.path("changed").asBoolean()).isTrue();
     assertThat(said.path("file").asText()).isEqualTo(file.toString());
     assertThat(Files.readString(file))
-        .startsWith("# Settings of this user's Mosey nodes")
-        .contains("# Nodes to ask for a cluster, HOST:PORT.")
+        .startsWith("# Settings for this user's Mosey nodes")
+        .contains("# Nodes to contact in order to join a cluster, as HOST:PORT.")
         .contains("# Default: []\nmosd.seed = [\"10.0.0.5:17355\", \"other:1\"]\n");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
@@ -111,8 +111,8 @@ class ConfigureMainTest {
     assertThat(said.path("changed").asBoolean()).isFalse();
     assertThat(said.path("faults")).hasSize(2);
     assertThat(said.path("faults").findValuesAsText("what"))
-        .anyMatch(what -> what.startsWith(file + ":1: mosd.slots = many"))
-        .anyMatch(what -> what.contains("'nowhere' is not a seed"));
+        .anyMatch(what -> what.startsWith(file + ":1: invalid value 'many' for mosd.slots"))
+        .anyMatch(what -> what.contains("invalid seed 'nowhere'"));
     assertThat(Files.readString(file)).isEqualTo(before);
     assertThat(files()).containsExactly("mosd.conf");
   }
@@ -122,9 +122,9 @@ class ConfigureMainTest {
     JsonNode said = asks("{'set': {'mosd.slotz': '4', 'mosd.cluster': '4', 'mosd.port': 'x'}}");
     assertThat(said.path("faults").findValuesAsText("what"))
         .allMatch(what -> what.startsWith(file + ":"))
-        .anyMatch(what -> what.endsWith("there is no setting mosd.slotz"))
-        .anyMatch(what -> what.endsWith("mosd.cluster is a section"))
-        .anyMatch(what -> what.endsWith("mosd.port = x is not a whole number"))
+        .anyMatch(what -> what.endsWith("no such setting: mosd.slotz"))
+        .anyMatch(what -> what.endsWith("mosd.cluster is a section and cannot be set to a value"))
+        .anyMatch(what -> what.endsWith("'x' for mosd.port: expected a whole number"))
         .hasSize(3);
     assertThat(said.path("faults").findValuesAsText("hint"))
         .anyMatch(h -> h.contains("mosd.slots"));
@@ -135,14 +135,14 @@ class ConfigureMainTest {
   void whereNoFileCanBeIsSaid() throws IOException {
     Files.createDirectories(file);
     assertThat(asks("{'set': {'mosd.slots': '4'}}").path("faults").path(0).path("what").asText())
-        .isEqualTo("the configuration file " + file + " can't be read");
+        .isEqualTo("cannot read configuration file '" + file + "'");
     Files.writeString(directory.resolve("plain"), "");
     environment.put("MOSEY_KEY_DIR", directory.resolve("plain").toString());
     JsonNode faults = asks("{'set': {'mosd.slots': '4'}}").path("faults");
     assertThat(faults).hasSize(1);
     assertThat(faults.path(0).path("what").asText())
         .isEqualTo(
-            "%1$s/plain/mosd.conf can't be written: %1$s/plain is no directory"
+            "cannot write %1$s/plain/mosd.conf: %1$s/plain is not a directory"
                 .formatted(directory));
   }
 

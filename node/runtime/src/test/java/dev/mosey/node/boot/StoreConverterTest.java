@@ -23,8 +23,8 @@ final class StoreConverterTest {
         .isEqualTo(
             """
             2
-            mosd: --convert-store must be one of embedded, postgresql, was 'mysql'
-            hint: mosd --help lists the options
+            mosd: invalid value 'mysql' for --convert-store: expected one of embedded, postgresql
+            hint: see 'mosd --help'
             """);
   }
 
@@ -43,7 +43,7 @@ final class StoreConverterTest {
             """);
     String answer = said("--convert-store", "postgresql", "--config", file.toString());
     assertThat(answer)
-        .startsWith("1\nmosd: the database jdbc:postgresql://127.0.0.1:1/none can't be used: ");
+        .startsWith("1\nmosd: the database jdbc:postgresql://127.0.0.1:1/none is unavailable: ");
     assertThat(answer.lines()).hasSize(3);
   }
 

@@ -247,7 +247,8 @@ final class ClusterFormsIT {
               "mosd: port "
                   + port
                   + " on 127.0.0.1 is in use\n"
-                  + "hint: give another one with --port (0 = any), or stop who has it\n");
+                  + "hint: choose another port with --port (0 picks a free one), or stop the"
+                  + " program that uses this one\n");
     }
   }
 
@@ -258,7 +259,7 @@ final class ClusterFormsIT {
       TestNode node = one.node("delta").argument("--slot", "3").start();
       assertThat(node.awaitExit()).isEqualTo(2);
       assertThat(node.written())
-          .startsWith("mosd: mosd has no option --slot\n")
+          .startsWith("mosd: unknown option --slot\n")
           .doesNotContain("\tat ");
       assertThat(node.written()).contains("hint: ").contains("--slots");
     }

@@ -219,8 +219,10 @@ final class PostOfficeTest {
       }
       assertThat(office.counters().unreadable().sum()).isEqualTo(4);
       assertThat(said.list.stream().filter(event -> event.getLevel() == Level.WARN))
-          .extracting(event -> event.getFormattedMessage().split(" dropped")[0])
-          .containsExactly("farewell/1 from 127.0.0.1:9", "report/2 from 127.0.0.1:9");
+          .extracting(event -> event.getFormattedMessage().split(": ")[0])
+          .containsExactly(
+              "dropped message farewell/1 from 127.0.0.1:9",
+              "dropped message report/2 from 127.0.0.1:9");
     } finally {
       log.detachAppender(said);
     }

@@ -141,7 +141,7 @@ final class SettingsLoaderTest {
     load(file("mosd {\n  label = [\u201cssd\u201d]\n}\n"));
     assertThat(problems.refusals())
         .extracting(Problem::what)
-        .anyMatch(what -> what.startsWith(file + ":2: '# caf\ufffd' is not UTF-8"))
+        .anyMatch(what -> what.startsWith(file + ":2: '# caf\ufffd' is not valid UTF-8"))
         .anyMatch(what -> what.contains(":2: the value of mosd.label begins with a typographic"));
   }
 
@@ -173,7 +173,8 @@ final class SettingsLoaderTest {
                 + " as 500ms, 10s or 5m",
             file + ":7: no such setting: mosd.cluster.stable-afterr",
             file + ":9: invalid seed 'nowhere': expected HOST:PORT, like 10.0.0.5:17355",
-            "--name: 'a.b' is not a node name: use 1 to 63 of a-z, 0-9, - and _, no dots",
+            "--name: invalid node name 'a.b': use 1 to 63 characters from a-z, 0-9, - and _ (no"
+                + " dots)",
             file
                 + ":5: mosd.cluster.heartbeat-pause is less than twice heartbeat-interval, so"
                 + " healthy nodes would appear unreachable");
@@ -216,10 +217,10 @@ final class SettingsLoaderTest {
         .extracting(Problem::what)
         .containsExactlyInAnyOrder(
             file
-                + ":4: mosd.store.postgresql.url = 'postgres://somewhere' is no address of a"
-                + " PostgreSQL database",
-            file + ":5: mosd.store.postgresql.password-file /no/such/file can't be read",
-            file + ":6: mosd.store.postgresql.schema = 'Mosey!' is no name",
+                + ":4: mosd.store.postgresql.url = 'postgres://somewhere' is not a PostgreSQL JDBC"
+                + " URL",
+            file + ":5: cannot read mosd.store.postgresql.password-file /no/such/file",
+            file + ":6: mosd.store.postgresql.schema = 'Mosey!' is not a valid schema name",
             file
                 + ":7: invalid value '1' for mosd.store.postgresql.connections: must be between 2"
                 + " and 100",
@@ -235,7 +236,8 @@ final class SettingsLoaderTest {
     assertThat(problems.refusals())
         .extracting(Problem::what)
         .containsExactly(
-            directory.resolve("mosd.conf") + ":1: mosd.store.kind = mysql is no store");
+            directory.resolve("mosd.conf")
+                + ":1: mosd.store.kind = mysql is not a valid store kind");
   }
 
   @Test

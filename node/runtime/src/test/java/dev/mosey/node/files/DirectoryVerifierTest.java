@@ -136,7 +136,7 @@ class DirectoryVerifierTest {
 
     onBeta = unrelated;
 
-    assertThat(obstacleOnBeta(List.of(BETA)).orElseThrow()).contains("not the same directory");
+    assertThat(obstacleOnBeta(List.of(BETA)).orElseThrow()).contains("is not shared with alpha");
   }
 
   @Test
@@ -145,7 +145,8 @@ class DirectoryVerifierTest {
 
     assertThat(survey()).isEqualTo(Verdict.UNKNOWN);
     assertThat(obstacleOnBeta(List.of(BETA))).isEmpty();
-    assertThat(obstacleOnBeta(List.of()).orElseThrow()).contains("could not check with alpha");
+    assertThat(obstacleOnBeta(List.of()).orElseThrow())
+        .contains("could not check whether", "is shared with alpha");
   }
 
   @Test

@@ -268,7 +268,8 @@ class AccessCheckTest {
         .extracting(line -> line.user() + " " + line.request() + " " + line.outcome())
         .containsExactly(
             "ann POST jobs/alpha.1/cancel done",
-            "bob GET jobs/alpha.1/output alpha.1 belongs to ann, and you are bob, no administrator",
+            "bob GET jobs/alpha.1/output alpha.1 belongs to ann; you are bob and not an"
+                + " administrator",
             "head GET jobs/alpha.1/output done");
     assertThat(audit.newest(1).join().getFirst().key()).isTrue();
     for (int i = 0; i < 50; i++) {

@@ -72,41 +72,37 @@ final class BadHttpIT {
               "POST /jobs",
               "{\"command\":",
               400,
-              "not valid JSON: it ends too soon (line 1, column 12)"),
+              "invalid JSON: unexpected end of input (line 1, column 12)"),
           bad("POST /jobs", "", 400, "no body"),
           bad("POST /jobs", "null", 400, "expected a JSON object"),
           bad("POST /jobs", "[]", 400, "the JSON value must be an object"),
-          bad("POST /jobs", "{} {}", 400, "the JSON value has something behind it"),
+          bad("POST /jobs", "{} {}", 400, "the JSON value is followed by extra data"),
           bad("POST /jobs", "[".repeat(2000), 400, "must be an object"),
           bad("POST /jobs", "{\"command\":\"true\"}", 400, "'command' must be a list"),
-          bad("POST /jobs", "{\"command\":[[]]}", 400, "'command[0]' must be a text"),
+          bad("POST /jobs", "{\"command\":[[]]}", 400, "'command[0]' must be a string"),
           bad("POST /jobs", "{\"lock\":\"x\"}", 400, "'lock' must be true or false"),
           bad("POST /jobs", "{\"env\":7}", 400, "'env' must be an object"),
           bad("POST /jobs", "{\"lease_seconds\":\"x\"}", 400, "'lease_seconds' must be a number"),
           bad("POST /jobs", "{\"priority\":99999999999}", 400, "a number is out of range (line 1"),
-          bad("POST /jobs", "{priority:1}", 400, "not valid JSON (line 1, column"),
-          bad("POST /jobs", "{\"prioriti\":3}", 400, "there is no field 'prioriti'"),
-          bad(
-              "POST /jobs",
-              "{\"priority\":1,\"priority\":2}",
-              400,
-              "the field 'priority' is there twice"),
+          bad("POST /jobs", "{priority:1}", 400, "invalid JSON (line 1, column"),
+          bad("POST /jobs", "{\"prioriti\":3}", 400, "unknown field 'prioriti'"),
+          bad("POST /jobs", "{\"priority\":1,\"priority\":2}", 400, "duplicate field 'priority'"),
           bad(
               "POST /jobs",
               "{\"priority\":1.5}",
               400,
-              "'priority' must be a whole number (line 1, column 13)"),
+              "'priority' must be an integer (line 1, column 13)"),
           bad("POST /jobs", "{\"priority\":\"5\"}", 400, "'priority'"),
           bad(
               "POST /jobs",
               "{\"jar\":{\"sha256\":\"x\",\"bytes\":1,\"size\":1}}",
               400,
-              "'jar': not the name of a blob"),
+              "'jar': invalid blob hash"),
           bad("POST /jobs/alpha.1/priority", "{}", 400, "missing field 'priority'"),
-          bad("POST /jobs/alpha.1/priority", "{\"n\":1}", 400, "there is no field 'n'"),
+          bad("POST /jobs/alpha.1/priority", "{\"n\":1}", 400, "unknown field 'n'"),
           bad("POST /jobs/alpha.1/signal", "{\"signal\":null}", 400, "missing field 'signal'"),
-          bad("POST /jobs/alpha.1/retry", "{\"failed\":true}", 400, "there is no field 'failed'"),
-          bad("POST /nodes/alpha/drain", "{\"deadline\":1}", 400, "there is no field 'deadline'"),
+          bad("POST /jobs/alpha.1/retry", "{\"failed\":true}", 400, "unknown field 'failed'"),
+          bad("POST /nodes/alpha/drain", "{\"deadline\":1}", 400, "unknown field 'deadline'"),
           bad("POST /nodes/alpha/drain", "{\"deadline_seconds\":-1}", 400, "deadline_seconds"),
           bad("POST /processes/alpha.1/migrate", "{}", 400, "no migration target given"),
           bad("PATCH /tunes", "{}", 400, "no tuning parameter given"),
@@ -184,7 +180,7 @@ final class BadHttpIT {
           // Ids, numbers and words.
           bad("GET /jobs/seventeen", null, 400, "'seventeen'"),
           bad("GET /jobs/alpha.0", null, 400, "alpha.0"),
-          bad("GET /jobs/alpha.99999999999999999999", null, 400, "is not an id"),
+          bad("GET /jobs/alpha.99999999999999999999", null, 400, "invalid ID"),
           bad("GET /jobs/alpha.1.9-3", null, 400, "the end is before the start"),
           bad("GET /jobs?limit=many", null, 400, "'limit': expected a number"),
           bad("GET /jobs?limit=0", null, 400, "'limit': expected a number from 1"),
@@ -205,7 +201,7 @@ final class BadHttpIT {
           bad("GET /jobs/alpha.1/output?offset=-1", null, 400, "'offset': expected a number"),
           bad("GET /jobs/alpha.1/output?stream=3", null, 400, "unknown stream '3'"),
           bad("GET /nodes/best?cores=-1", null, 400, "'cores': expected a number"),
-          bad("GET /nodes/Al.pha", null, 400, "is not a node name"),
+          bad("GET /nodes/Al.pha", null, 400, "invalid node name"),
           bad("GET /moves?limit=0", null, 400, "'limit'"),
           bad("GET /moves?id=x", null, 400, "'x'"),
           bad("GET /tunes?name=x", null, 400, "unknown query parameter 'name'"),
@@ -382,7 +378,8 @@ final class BadHttpIT {
     assertThat(again.json().path("repeated").asBoolean()).as(again.text()).isTrue();
     Answer other = http().post("/jobs", submit("\"name\":\"other\""), "same");
     assertThat(other.status()).isEqualTo(422);
-    isAProblem(422, "this key was used for another request, which became alpha.", other.json());
+    isAProblem(
+        422, "this idempotency key was already used for a different job: alpha.", other.json());
   }
 
   @Test
@@ -391,8 +388,8 @@ final class BadHttpIT {
     assertThat(much.status()).isEqualTo(201);
     assertThat(much.json().path("note").asText())
         .matches(
-            "no node can currently run this job: needs 1000000000 MiB of memory; the node has \\d+"
-                + " MiB");
+            "no node can currently run this job: alpha: needs 1000000000 MiB of memory; the node"
+                + " has \\d+ MiB");
     Answer away = http().post("/jobs", submit("\"on\":[\"delta\"]"));
     assertThat(away.json().path("note").asText())
         .isEqualTo("no node can currently run this job: the job runs only on delta");

@@ -168,7 +168,7 @@ final class GatewayIT {
   @Test
   @Order(4)
   void whyTheQueueStandsIsSaidOfOtherHomesToo() {
-    assertThat(alpha().get("/why").json().get("summary").asText()).isEqualTo("nothing waits");
+    assertThat(alpha().get("/why").json().get("summary").asText()).isEqualTo("no pending tasks");
     String task = "{\"command\":[\"true\"],\"cwd\":\"/tmp\",\"resources\":{\"memory_mb\":1e9}}";
     String id = submit(beta(), task);
     JsonNode why = alpha().get("/why").json();
@@ -176,7 +176,7 @@ final class GatewayIT {
     beta().get("/jobs/" + id + "/wait?timeout=30");
     assertThat(why.get("summary").asText())
         .startsWith(
-            "1 task waits at beta: "
+            "1 task pending on beta: "
                 + id
                 + ": next in the queue; no node can run it (alpha: needs ")
         .endsWith(" MiB)");

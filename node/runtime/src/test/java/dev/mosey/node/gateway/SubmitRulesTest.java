@@ -150,7 +150,7 @@ class SubmitRulesTest {
         "{'command':['x'],'cwd':'/','resources':{'cores':-1}} | cores",
         "{'command':['x'],'cwd':'/','resources':{'GPU!':1}} | GPU!",
         "{'command':['x'],'cwd':'/','resources':{'cores':null}} | amount null for resource 'cores'",
-        "{'command':['x'],'cwd':'/','array':'1-10%0'} | %MAX is 1 or more",
+        "{'command':['x'],'cwd':'/','array':'1-10%0'} | %MAX must be at least 1",
         "{'command':['x','y\\u0000z'],'cwd':'/'} | 'command' contains a NUL character",
         "{'command':['x'],'cwd':'/tmp\\u0000'} | 'cwd' contains a NUL character",
         "{'command':['x'],'cwd':'/','entries':['a','\\u0000']} | 'entries' contains a NUL",
@@ -198,6 +198,6 @@ class SubmitRulesTest {
         .hasMessageContaining("command");
     assertThatThrownBy(() -> specify("{'command':['x'],"))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("not valid JSON");
+        .hasMessageContaining("invalid JSON");
   }
 }

@@ -139,6 +139,6 @@ class WebPageTest {
   void whatIsNoneOfItsFilesIsNotFound(String name) {
     assertThatThrownBy(() -> page.response(WebPage.FOLDER + name, null))
         .isInstanceOf(ApiException.class)
-        .hasMessageContaining("there is no /page/" + name);
+        .hasMessageContaining("no such file: /page/" + name);
   }
 }

@@ -76,8 +76,9 @@ class ConversionTest {
 
     assertThatThrownBy(() -> Fixtures.open(directory))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("were carried to the store 'postgresql'");
-    assertThatThrownBy(() -> convert(true)).hasMessageContaining("are not in the data directory");
+        .hasMessageContaining("were moved to the 'postgresql' store");
+    assertThatThrownBy(() -> convert(true))
+        .hasMessageContaining("are no longer in the data directory");
     BooksId second = check(Fixtures.openShared(directory, shared));
     assertThat(second.succeeds(first)).isTrue();
     assertThat(first.succeeds(second)).isFalse();
@@ -86,7 +87,7 @@ class ConversionTest {
     assertThat(back.get("history")).isEqualTo(there.get("history"));
     assertThatThrownBy(() -> Fixtures.openShared(directory.resolve("elsewhere"), shared))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("were carried to the store 'embedded'");
+        .hasMessageContaining("were moved to the 'embedded' store");
     BooksId third = check(Fixtures.open(directory));
     assertThat(third.succeeds(second)).isTrue();
     assertThat(second.succeeds(third)).isFalse();
@@ -138,7 +139,7 @@ class ConversionTest {
     // As it is when the last step did not take place.
     Fixtures.unfinish(directory, shared);
     assertThatThrownBy(() -> Fixtures.openShared(directory, shared))
-        .hasMessageContaining("were not carried over completely");
+        .hasMessageContaining("conversion of the job records of alpha is incomplete");
     convert(true);
     check(Fixtures.openShared(directory, shared));
   }
@@ -154,7 +155,7 @@ class ConversionTest {
       other.awaitOpen();
     }
     assertThatThrownBy(() -> convert(true))
-        .hasMessageContaining("there are job records of alpha in the database already");
+        .hasMessageContaining("the database already holds job records of alpha");
     check(Fixtures.open(directory));
   }
 }

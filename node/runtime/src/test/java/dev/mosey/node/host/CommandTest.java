@@ -451,20 +451,21 @@ class CommandTest {
 
   @Test
   void aLinkOutOfTheCheckpointIsRefusedInALineAndItGoesOnHere() {
-    String why = "the link users leads out of it";
+    String why = "symbolic link users points outside the directory";
     isNotCarried("ln -s /etc/passwd users", "touch saved", "[ -e saved ]", why);
   }
 
   @Test
   void aHundredThousandFilesAreRefusedInALineAndItGoesOnHere() {
     String many = "mkdir many; seq -f many/%.0f 100000 | xargs touch";
-    isNotCarried(many, "touch saved", "[ -e saved ]", "it has more than 100000 files");
+    isNotCarried(many, "touch saved", "[ -e saved ]", "too many files (the limit is 100000)");
   }
 
   @Test
   void whatWasCommittedAndCanNotBeCarriedIsGivenBack() {
     String commits = "mkdir new; ln -s / new/root; mv new commit";
-    isNotCarried(":", commits, "[ -L commit/root ]", "the link root leads out of it");
+    isNotCarried(
+        ":", commits, "[ -L commit/root ]", "symbolic link root points outside the directory");
   }
 
   @Test

@@ -154,7 +154,7 @@ class JavaTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Pause(true));
     assertThat(bench.await(BodyPauseFailed.class).why())
-        .startsWith("the state dev.mosey.node.host.Programs$Stuck$StuckState can't be written: ")
+        .startsWith("cannot serialize the state dev.mosey.node.host.Programs$Stuck$StuckState: ")
         .doesNotContain("\n");
     process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));
     assertThat(bench.await(BodyEnded.class).exit())
@@ -184,7 +184,8 @@ class JavaTest {
     BodyEnded ended = bench.await(BodyEnded.class);
     assertThat(all(ended)).isEqualTo("loading\n");
     assertThat(bench.stderr())
-        .contains("Broken can't be loaded: ExceptionInInitializerError")
+        .contains(
+            "cannot load class dev.mosey.node.host.Programs$Broken: ExceptionInInitializerError")
         .startsWith("mosey: ");
     assertThat(ended.exit()).isEqualTo(Exit.code(126));
   }

@@ -102,7 +102,9 @@ class WorkDirectoryTest {
     assertThat(ended.exit())
         .isEqualTo(
             Exit.code(125)
-                .withReason(ExitReasons.resultsNotStored("the link out leads out of it")));
+                .withReason(
+                    ExitReasons.resultsNotStored(
+                        "symbolic link out points outside the directory")));
     assertThat(ended.files()).isNull();
     BodyEnded fails = runs(HostSpecs.staged(null, List.of("out"), "echo half >out; exit 3"));
     assertThat(fails.exit()).isEqualTo(Exit.code(3));
@@ -118,9 +120,9 @@ class WorkDirectoryTest {
     BodyEnded ended = runs(HostSpecs.staged(null, List.of(pattern), script));
     assertThat(ended.exit().code()).isEqualTo(125);
     assertThat(ended.exit().why())
-        .startsWith(ExitReasons.resultsNotStored("the name ").text())
+        .startsWith(ExitReasons.resultsNotStored("file name ").text())
         .contains("caf")
-        .endsWith(".txt is not in UTF-8");
+        .endsWith(".txt is not valid UTF-8");
     assertThat(ended.files()).isNull();
   }
 

@@ -51,10 +51,10 @@ final class AdoptIT {
         "beta has removed alpha",
         () -> beta.members().equals(Set.of("beta", "gamma")),
         beta::tail);
-    assertThat(adopt(beta, "/nowhere").text()).contains("/nowhere is no data directory of a node");
+    assertThat(adopt(beta, "/nowhere").text()).contains("/nowhere is not a Mosey data directory");
     TestHttp.Answer adopted = adopt(beta, disk);
     assertThat(adopted.status()).as(adopted.text()).isEqualTo(200);
-    assertThat(adopted.text()).contains("beta has opened the job records of alpha");
+    assertThat(adopted.text()).contains("beta adopted the job records of alpha");
     beta.awaitMembers(Set.of("alpha", "beta", "gamma"));
 
     assertThat(beta.jobs().awaitRunning(guest)).isEqualTo("gamma");

@@ -204,23 +204,23 @@ final class SharedWorkIT {
     JsonNode saved = answered(gamma.migrate(packs, "checkpoint"));
     assertThat(saved.path("bytes").asLong()).isPositive();
     assertThat(alpha.awaitRunning(packs)).isEqualTo(host);
-    assertThat(alpha.migrate(stays, "checkpoint").text()).contains("can't be checkpointed");
+    assertThat(alpha.migrate(stays, "checkpoint").text()).contains("cannot checkpoint " + stays);
 
     JsonNode frozen = answered(gamma.migrate(packs, "freeze"));
-    assertThat(frozen.path("message").asText()).contains("is frozen").contains("at its home");
+    assertThat(frozen.path("message").asText()).contains("was frozen").contains("on its home node");
     JsonNode seen = alpha.show(packs);
     assertThat(seen.path("state").asText()).isEqualTo("frozen");
     assertThat(seen.path("frozen").asText()).isEqualTo("hand");
     assertThat(seen.has("host")).isFalse();
     assertThat(alpha.migrate(packs, "alpha").text()).contains("is frozen, not running");
     assertThat(answered(alpha.migrate(stays, "freeze")).path("message").asText())
-        .contains("stands still at gamma");
+        .contains("is suspended on gamma");
     assertThat(gamma.show(stays).path("state").asText()).isEqualTo("frozen");
     assertThat(TestJobs.ids(alpha.list("/processes"))).contains(packs, stays);
 
     answered(alpha.migrate(stays, "continue"));
     answered(gamma.migrate(packs, "continue"));
-    assertThat(alpha.migrate(packs, "continue").text()).contains("is frozen");
+    assertThat(alpha.migrate(packs, "continue").text()).contains("has no frozen tasks");
     diary.release("frozen");
     for (String id : List.of(packs, stays)) {
       assertThat(alpha.awaitEnd(id).path("state").asText()).isEqualTo("done");

@@ -120,7 +120,7 @@ final class Glance {
       line.append(" on ").append(String.join(", ", hosts));
     }
     line.append(", ").append(tasks("waiting")).append(" waiting");
-    for (String state : List.of("held", "frozen")) {
+    for (String state : List.of("held", "frozen", "unknown")) {
       if (tasks(state) > 0) {
         line.append(", ").append(tasks(state)).append(' ').append(state);
       }
@@ -143,7 +143,7 @@ final class Glance {
     Table table = new Table().column("PID").column("STATE").column("HOST").number("TIME");
     table.number("DONE").number("LEFT").column("WHAT");
     for (JobText job : live) {
-      if (job.onHost() || job.isArray() || isFrozen(job)) {
+      if (job.onHost() || job.isArray() || isFrozen(job) || job.state().equals("unknown")) {
         table.row(
             List.of(
                 job.id(),

@@ -217,10 +217,25 @@ final class Why {
         moves == 0 ? "" : " after " + moves + (moves == 1 ? " migration" : " migrations");
     // "was cancelled: cancelled" would repeat itself.
     boolean repeats = job.cause() == Cause.CANCELLED && "cancelled".equals(job.state());
-    String because = job.reason() == null || repeats ? "" : ": " + job.reason();
+    String because =
+        job.reason() == null || repeats || isReasonInNote(job) ? "" : ": " + job.reason();
     String then = loss.map(l -> "; " + then(job, l)).orElse("");
     String note = job.note() == null ? "" : "; " + job.note();
     return job.id() + " " + predicate(job) + moved + because + then + note;
+  }
+
+  /** A restarted task keeps the reason for its interruption, which its note puts in context. */
+  private static boolean isReasonInNote(JobView job) {
+    return "running".equals(job.state()) && job.note() != null && job.note().contains(job.reason());
+  }
+
+  private static String failedTasks(Map<String, Long> tasksByState) {
+    if (tasksByState == null || tasksByState.isEmpty()) {
+      return "";
+    }
+    long failed = tasksByState.getOrDefault("failed", 0L) + tasksByState.getOrDefault("lost", 0L);
+    long total = tasksByState.values().stream().mapToLong(Long::longValue).sum();
+    return " (" + failed + " of " + total + " tasks failed)";
   }
 
   /** Describes the state, the host and a failure's exit status: {@code failed on beta with ...}. */
@@ -228,7 +243,7 @@ final class Why {
     String where = job.host() == null ? "" : " on " + job.host();
     return switch (job.state()) {
       case "done" -> "succeeded" + where;
-      case "failed" -> "failed" + where + status(job.exit());
+      case "failed" -> "failed" + where + status(job.exit()) + failedTasks(job.tasks());
       case "cancelled", "lost" -> "was " + job.state() + where;
       case "waiting" -> "is pending";
       case "moving" -> "is migrating" + (job.host() == null ? "" : " (now" + where + ")");
@@ -252,8 +267,9 @@ final class Why {
           "if %1$s fails, the task %2$s when %1$s is back (a task on its home node has no lease)",
           job.home(), fate);
     }
+    String condition = "unknown".equals(job.state()) ? "remains unreachable" : "fails";
     return String.format(
-        Locale.ROOT, "if its host fails, the task %s within %.0f s", fate, loss.seconds());
+        Locale.ROOT, "if its host %s, the task %s within %.0f s", condition, fate, loss.seconds());
   }
 
   /** Of very many nodes those that come nearest: all would not fit into one answer. */

@@ -59,6 +59,15 @@ class WhyTest {
         .returns(null, WhyView::recoverySeconds);
   }
 
+  @Test
+  void anUnreachableHostIsNotDescribedAsHealthy() {
+    String json = "{\"id\":\"alpha.5\",\"host\":\"beta\",\"state\":\"unknown\"}";
+    JobView job = Json.parse(json.getBytes(StandardCharsets.UTF_8), JobView.class);
+    Optional<HomeView.Loss> loss = Optional.of(new HomeView.Loss(false, true, false, 10));
+    assertThat(Why.of(job, Optional.empty(), loss, List.of(), Optional.empty()).summary())
+        .endsWith("; if its host remains unreachable, the task restarts within 10 s");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -70,6 +79,8 @@ class WhyTest {
           "state":"failed","reason":"time limit"          | failed on beta: time limit
           "state":"cancelled","reason":"cancelled"        | was cancelled on beta
           "state":"lost","reason":"beta was restarted"    | was lost on beta: beta was restarted
+          "state":"failed","tasks":{"done":1,"failed":2}  | failed on beta (2 of 3 tasks failed)
+          "state":"running","reason":"x","note":"y (x)"   | is running on beta; y (x)
           "state":"moving"                                | is migrating (now on beta)
           "state":"unknown"                               | is in an unknown state on beta
           """)

@@ -17,7 +17,9 @@ final class SrunManual {
                 + " the command to your terminal. Inside a job submitted with sbatch, srun starts"
                 + " the command immediately on the job's node.",
             "All tasks run on one node. --multi-prog and --het-group are rejected. Other Slurm"
-                + " options that are not listed below are ignored.")
+                + " options that are not listed below, including --time, --gres and --exclude, are"
+                + " ignored without a notice. An unrecognized option is assumed to take a value, so"
+                + " it consumes the next argument.")
         .common(List.of())
         .operands(Operand.some("COMMAND", Values.COMMAND, "The program to run and its arguments."))
         .options(

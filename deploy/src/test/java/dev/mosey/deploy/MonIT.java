@@ -140,7 +140,7 @@ class MonIT {
     sees(id + " migrated from " + from + " to " + to + " in ");
     types("Enter");
     sees("host " + to + ", home ");
-    sees("the move in its ledger", seen -> seen.contains(" ms hand ") && seen.contains("MOVED"));
+    sees("the move in its ledger", seen -> seen.contains(" ms manual ") && seen.contains("MOVED"));
     types("Escape", "4");
     sees("migrations, newest first");
     types("q");

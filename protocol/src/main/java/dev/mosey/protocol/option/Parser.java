@@ -171,7 +171,7 @@ public final class Parser<R> {
         names.addAll(option.names());
       }
     }
-    String near = name.startsWith("--") ? Nearest.to(name, names) : null;
+    String near = name.startsWith("--") ? suggestOption(name, names) : null;
     String typed =
         tool.name().equals(command.name()) ? tool.name() : tool.name() + " " + command.name();
     throw Failure.usage(
@@ -181,6 +181,14 @@ public final class Parser<R> {
         near == null
             ? "run '" + typed + " --help' to list the options"
             : "did you mean " + near + "?");
+  }
+
+  /** Returns the one or two options that start with the name, else the nearest one, else null. */
+  private static String suggestOption(String name, List<String> names) {
+    List<String> longer = names.stream().filter(each -> each.startsWith(name)).distinct().toList();
+    return longer.isEmpty() || longer.size() > 2
+        ? Nearest.to(name, names)
+        : String.join(" or ", longer);
   }
 
   private void check(Parsed<R> parsed) {

@@ -68,7 +68,7 @@ final class Lists {
             new Column("FROM", NODE, false, each -> each.text("from")),
             new Column("TO", NODE, false, each -> each.text("to")),
             new Column("PAUSE", 8, true, Lists::pause),
-            new Column("WHY", 8, false, each -> each.text("reason")),
+            new Column("WHY", 8, false, JobText::migrationReason),
             new Column("OUTCOME", 0, false, each -> each.text("outcome"))),
         items,
         chosen,

@@ -170,6 +170,9 @@ public final class Ids {
           page.get("items").items().forEach(item -> ids.add(item.text("id")));
         }
         default -> {
+          if (mayBeName(run, text) && text.indexOf('.') < 0) {
+            names.rejectIfInOtherState(text);
+          }
           String id = text.startsWith("last.") ? last(run) + text.substring(LAST_WORD) : text;
           ids.addAll(parse(id).ids(keepElements));
         }

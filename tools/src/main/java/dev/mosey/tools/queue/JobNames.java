@@ -1,5 +1,6 @@
 package dev.mosey.tools.queue;
 
+import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.json.JsonValue;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
 /** Jobs of whoever asks by the names that {@code --name} gave them. */
 final class JobNames {
   private static final long ENDED_MOST = 1000;
+  private static final String UNFINISHED = "scope=cluster";
 
   private final Run run;
   private final String among;
@@ -22,7 +24,7 @@ final class JobNames {
    */
   JobNames(Run run, String among) {
     this.run = run;
-    this.among = among == null ? "scope=cluster" : among;
+    this.among = among == null ? UNFINISHED : among;
   }
 
   /** All of this name that a verb can be about; of those that have ended only the newest. */
@@ -40,6 +42,22 @@ final class JobNames {
       ended = Pages.all(run.client(), "/history?mine=true", ENDED_MOST).get("items").items();
     }
     return called(name, ended).limit(1).toList();
+  }
+
+  /** Fails if {@link #ids} found nothing only because the job is in the wrong state. */
+  void rejectIfInOtherState(String name) {
+    if (among.equals(UNFINISHED)) {
+      return;
+    }
+    JsonValue page = Pages.all(run.client(), "/jobs?mine=true&" + UNFINISHED, Long.MAX_VALUE);
+    for (JsonValue job : page.get("items").items()) {
+      if (name.equals(job.text("name"))) {
+        throw Failure.usage(
+            "'%s' does not apply to %s (%s): its state is %s"
+                .formatted(run.in().command().name(), name, job.text("id"), job.text("state")),
+            "run 'mosq why " + job.text("id") + "' for details");
+      }
+    }
   }
 
   private static Stream<String> called(String name, List<JsonValue> among) {

@@ -62,6 +62,12 @@ public record JobText(JsonValue json) {
     };
   }
 
+  /** Returns the reason for a migration as tables show it. JSON keeps the released codes. */
+  public static String migrationReason(JsonValue migration) {
+    String code = migration.text("reason", "-");
+    return code.equals("hand") ? "manual" : code;
+  }
+
   /** Whether it has several tasks. */
   public boolean isArray() {
     return json.has("tasks");

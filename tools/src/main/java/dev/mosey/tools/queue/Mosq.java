@@ -109,6 +109,10 @@ public final class Mosq {
             .examples("mosq bottom alpha.17")
             .does(Steer::retard),
         ids("run", "Start pending jobs now, regardless of load")
+            .details(
+                "Sets the priority to 0, releases a hold and overrides --begin. The job still waits"
+                    + " for its dependencies and for a node that meets its requirements; see 'mosq"
+                    + " why'.")
             .examples("mosq run alpha.17")
             .does(Steer::runNow));
   }

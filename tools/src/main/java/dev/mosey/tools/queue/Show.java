@@ -169,7 +169,7 @@ final class Show {
               Double.isNaN(pause) ? "-" : Math.round(pause * 1000) + "ms",
               Units.elapsed(move.number("predicted_gain_seconds")),
               Units.elapsed(move.number("realised_gain_seconds")),
-              move.text("reason", "-") + outcome(move)));
+              JobText.migrationReason(move) + outcome(move)));
     }
     run.table(table);
   }
@@ -220,7 +220,10 @@ final class Show {
     }
     List<String> figures = new ArrayList<>();
     for (Map.Entry<String, JsonValue> figure : why.get("figures").members().entrySet()) {
-      figures.add(figure.getKey() + " " + Units.hundredths(figure.getValue().asNumber()));
+      double value = figure.getValue().asNumber();
+      String number =
+          value == Math.rint(value) ? Long.toString((long) value) : Units.hundredths(value);
+      figures.add(figure.getKey() + " " + number);
     }
     if (!figures.isEmpty()) {
       run.out().println("figures: " + String.join(", ", figures));

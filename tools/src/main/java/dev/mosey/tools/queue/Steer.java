@@ -96,11 +96,12 @@ public final class Steer {
       // said below
     }
     if (priority < 0 || priority > PRIORITY_MOST) {
-      throw Failure.usage(
-          priority < 0
-              ? "invalid priority '" + typed + "'"
-              : "invalid priority '" + typed + "': expected 0 to " + PRIORITY_MOST,
-          "put the priority first: mosq priority 10 alpha.17");
+      String error = "invalid priority '" + typed + "'";
+      throw typed.matches("-?\\d+")
+          ? Failure.usage(
+              error + ": expected 0 to " + PRIORITY_MOST,
+              "0 is the most urgent, and 50 is the default")
+          : Failure.usage(error, "put the priority first: mosq priority 10 alpha.17");
     }
     JsonValue body = new JsonValue.Members().put("priority", priority);
     List<String> operands = run.in().operands();
@@ -190,13 +191,24 @@ public final class Steer {
     if (message != null) {
       return message.startsWith(id) ? message : id + ": " + message;
     }
-    if (verb.equals("cancel") && !new JobText(answer).ended()) {
-      return id + " is being cancelled: SIGTERM now, SIGKILL after the grace period";
-    }
     String state = answer.text("state", "");
+    if (verb.equals("cancel")) {
+      return id + describeCancellation(state);
+    }
     String priority = answer.text("priority");
     boolean waits = state.equals("waiting") || state.equals("held");
     return id + " " + state + (waits && priority != null ? ", priority " + priority : "");
+  }
+
+  private static String describeCancellation(String state) {
+    return switch (state) {
+      case "cancelled" -> " cancelled";
+      case "done", "failed", "lost" -> " has finished (state: " + state + ")";
+      case "unknown" ->
+          " is being cancelled, but its host is unreachable; the task stops when the host"
+              + " reconnects or its lease expires";
+      default -> " is being cancelled: SIGTERM now, SIGKILL after the grace period";
+    };
   }
 
   /** Asks, where somebody sits who can answer; nothing is done without a yes. */

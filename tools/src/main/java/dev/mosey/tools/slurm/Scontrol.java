@@ -40,7 +40,7 @@ public final class Scontrol {
                 + " itself. 'top ID...' moves pending jobs ahead in the queue. 'ping' checks that a"
                 + " node is reachable.",
             "Other subcommands, such as update, suspend and resume, are rejected, and scontrol has"
-                + " no interactive mode. Use 'mosq cngpri' to change a priority, 'migrate ID"
+                + " no interactive mode. Use 'mosq priority' to change a priority, 'migrate ID"
                 + " freeze' to suspend a job, and 'mosctl drain' to drain a node.",
             "Accepted but ignored: --all, --clusters, --details, --quiet and --verbose.",
             SlurmTool.COMMON_HELP)

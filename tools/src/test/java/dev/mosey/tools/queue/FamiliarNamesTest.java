@@ -80,6 +80,14 @@ class FamiliarNamesTest extends ToolTestBase {
   }
 
   @Test
+  void abbreviatedOptionsGetTheFullName() {
+    assertThat(typist.types("mosq submit --mem 1G true").err())
+        .endsWith("did you mean --memory?\n");
+    assertThat(typist.types("mosq submit --time 1h true").err())
+        .endsWith("did you mean --time-limit or --timeout?\n");
+  }
+
+  @Test
   void helpWorksAsASubcommand() {
     assertThat(typist.types("mosq help")).isEqualTo(typist.types("mosq --help"));
     assertThat(typist.types("mosq help submit")).isEqualTo(typist.types("mosq submit --help"));

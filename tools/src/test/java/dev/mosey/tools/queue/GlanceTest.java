@@ -27,7 +27,7 @@ class GlanceTest extends ToolTestBase {
             2 tasks wait at alpha: alpha.7 is next
             1 task waits at beta: beta.4 is held
             gamma is unreachable
-            figures: waiting 3.00
+            figures: waiting 3
             """);
   }
 
@@ -76,6 +76,19 @@ class GlanceTest extends ToolTestBase {
     assertThat(typist.onTerminal().types("mosq").out().lines().toList().getLast())
         .hasSize(80)
         .endsWith("x~");
+  }
+
+  @Test
+  void jobsOnAnUnreachableHostAreCountedAndListed() {
+    node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        """
+        {"items":[{"id":"alpha.3","state":"unknown","host":"gamma","command":["sim"]}]}
+        """);
+    assertThat(typist.types("mosq status").out())
+        .startsWith("0 running, 0 waiting, 1 unknown\n")
+        .containsPattern("alpha.3 +unknown +gamma");
   }
 
   @Test

@@ -52,6 +52,32 @@ class SelectorsTest extends ToolTestBase {
   }
 
   @Test
+  void aNamedJobInTheWrongStateIsNotReportedAsMissing() {
+    node.on("GET /history?mine=true&limit=500", "{\"items\":[]}");
+    node.on("GET /jobs?mine=true&scope=cluster&state=waiting&limit=500", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "{\"items\":[{\"id\":\"alpha.1\",\"name\":\"sim\",\"state\":\"running\"}]}");
+    assertThat(typist.types("mosq hold sim").err()).contains("'hold'", "alpha.1", "running");
+    assertThat(typist.types("mosq hold other").err()).contains("'other' is not a job ID");
+    assertThat(node.lines()).noneMatch(request -> request.startsWith("POST"));
+  }
+
+  @Test
+  void cancelOfAFinishedJobDoesNotReadAsAFailedCancel() {
+    node.on("POST /jobs/alpha.1/cancel", "{\"id\":\"alpha.1\",\"state\":\"failed\"}");
+    assertThat(typist.types("mosq cancel alpha.1").out()).contains("has finished", "failed");
+  }
+
+  @Test
+  void cancelOnAnUnreachableHostPromisesNoSignal() {
+    node.on("POST /jobs/alpha.1/cancel", "{\"id\":\"alpha.1\",\"state\":\"unknown\"}");
+    assertThat(typist.types("mosq cancel alpha.1").out())
+        .contains("unreachable")
+        .doesNotContain("SIGTERM");
+  }
+
+  @Test
   void aWordWithoutADotIsANameForEveryVerb() {
     node.on(
         "GET /jobs?mine=true&scope=cluster&limit=500",

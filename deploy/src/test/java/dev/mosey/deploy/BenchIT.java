@@ -47,8 +47,8 @@ class BenchIT {
       }
       assertThat(aims)
           .containsOnlyKeys(
-              ("spawn home size backlog crowd idle start typed pipe throughput moves live list"
-                      + " slurm balance")
+              ("spawn home size backlog crowd idle start typed pipe files throughput moves live"
+                   + " list slurm balance")
                   .split(" "))
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 150", "< 5000")))

@@ -131,11 +131,24 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     return errors.isEmpty();
   }
 
+  /** Wrapping a long string can change the layout around it, so one pass is not always enough. */
+  private static String formatUntilStable(String source) throws FormatterException {
+    Formatter formatter = new Formatter();
+    String current = source;
+    for (int pass = 0; pass < 5; pass++) {
+      String next = StringWrapper.wrap(formatter.formatSourceAndFixImports(current), formatter);
+      if (next.equals(current)) {
+        return current;
+      }
+      current = next;
+    }
+    throw new FormatterException("the layout changes on every pass; split long strings manually");
+  }
+
   private void format(boolean apply) throws IOException {
     try {
-      Formatter formatter = new Formatter();
       String enclosed = Braces.add(text, unit, trees.getSourcePositions());
-      String wanted = StringWrapper.wrap(formatter.formatSourceAndFixImports(enclosed), formatter);
+      String wanted = formatUntilStable(enclosed);
       if (wanted.equals(text)) {
         checkColumns();
       } else if (apply) {

@@ -48,7 +48,7 @@ class BenchIT {
       assertThat(aims)
           .containsOnlyKeys(
               ("spawn home size backlog crowd idle start typed pipe files throughput moves live"
-                   + " list slurm balance")
+                      + " list slurm balance")
                   .split(" "))
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 150", "< 5000")))

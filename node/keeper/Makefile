@@ -16,7 +16,7 @@ $(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(SOURCES)
 
 # Never static: it loads what the machine has for PAM.
-SESSION = session/mosd-session.c src/body.c src/identity.c src/frames.c
+SESSION = session/mosd-session.c src/workload.c src/identity.c src/frames.c
 $(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(SESSION) -ldl

@@ -32,13 +32,13 @@ static int io_priority(pid_t thread) {
 
 /* A thread that has the supervisor's CPUs is not pinned, and gets all CPUs of the next machine. */
 static int write_thread(pid_t thread) {
-  cpu_set_t own, its;
-  bool is_pinned = sched_getaffinity(0, sizeof own, &own) == 0 && sched_getaffinity(thread, sizeof its, &its) == 0 && !CPU_EQUAL(&own, &its);
+  cpu_set_t own_cpus, thread_cpus;
+  bool is_pinned = sched_getaffinity(0, sizeof own_cpus, &own_cpus) == 0 && sched_getaffinity(thread, sizeof thread_cpus, &thread_cpus) == 0 && !CPU_EQUAL(&own_cpus, &thread_cpus);
   int priority = io_priority(thread) == io_priority(0) ? 0 : io_priority(thread);
   if (!is_pinned && !priority) return 0;
   fprintf(notes, "scheduling %d %d", thread, priority);
   for (size_t cpu = 0; is_pinned && cpu < CPU_SETSIZE; cpu++)
-    if (CPU_ISSET(cpu, &its)) fprintf(notes, " %zu", cpu);
+    if (CPU_ISSET(cpu, &thread_cpus)) fprintf(notes, " %zu", cpu);
   fputc('\n', notes);
   return 0;
 }
@@ -78,10 +78,10 @@ const char *attributes_restore(void) {
   EACH(range, wiped_on_fork) {
     if (!restore_wipe_on_fork(range)) return "cannot restore the job's MADV_WIPEONFORK memory";
   }
-  EACH(each, threads) {
+  EACH(saved, threads) {
     /* This fails if the machine has none of the CPUs. The thread then runs on any. */
-    if (CPU_COUNT(&each->cpus)) sched_setaffinity(each->thread, sizeof each->cpus, &each->cpus);
-    if (each->io_priority) syscall(SYS_ioprio_set, IOPRIO_OF_THREAD, each->thread, each->io_priority);
+    if (CPU_COUNT(&saved->cpus)) sched_setaffinity(saved->thread, sizeof saved->cpus, &saved->cpus);
+    if (saved->io_priority) syscall(SYS_ioprio_set, IOPRIO_OF_THREAD, saved->thread, saved->io_priority);
   }
   timerfds_restore();
   CLEAR(wiped_on_fork);

@@ -8,33 +8,33 @@
 /* Between attempts the job runs for 1, 2, 4, ... ms, about a quarter of a second in all: enough for a short transaction. */
 enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
-static const char *stop_once(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
+static const char *stop_once(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
   *is_transient = true;
-  const char *why = waits_sample();
-  if (why) return why;
+  const char *reason = waits_sample();
+  if (reason) return reason;
   bool is_stopped = stop_all(stopped);
   /* Even if the checkpoint is refused, the interrupted calls must not fail. */
-  why = waits_rewind();
+  reason = waits_rewind();
   if (!is_stopped || !await_stop()) {
     *is_transient = false;
     return NOT_STOPPED;
   }
-  if (!why && wish->export) why = mount_command(wish->export, carries_locks ? "migrate" : "checkpoint");
+  if (!reason && options->export) reason = mount_command(options->export, includes_locks ? "migrate" : "checkpoint");
   snapshot_take(snapshot);
-  const char *lasting = lasting_obstacle(snapshot);
-  *is_transient = !lasting;
-  return lasting ? lasting : why ? why : transient_obstacle(snapshot);
+  const char *permanent = permanent_obstacle(snapshot);
+  *is_transient = !permanent;
+  return permanent ? permanent : reason ? reason : transient_obstacle(snapshot);
 }
 
-const char *prepare_checkpoint(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot) {
+const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot) {
   bool is_transient;
-  const char *why = stop_once(wish, carries_locks, stopped, snapshot, &is_transient);
-  for (int attempt = 1; why && is_transient && attempt < ATTEMPTS; attempt++) {
+  const char *reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
+  for (int attempt = 1; reason && is_transient && attempt < ATTEMPTS; attempt++) {
     resume_all(stopped);
     usleep(FIRST_PAUSE_MICROS << (attempt - 1));
-    why = stop_once(wish, carries_locks, stopped, snapshot, &is_transient);
+    reason = stop_once(options, includes_locks, stopped, snapshot, &is_transient);
   }
-  if (!why) timerfds_prepare(snapshot);
-  if (!why) why = deleted_files_replace(snapshot);
-  return why;
+  if (!reason) timerfds_prepare(snapshot);
+  if (!reason) reason = deleted_files_replace(snapshot);
+  return reason;
 }

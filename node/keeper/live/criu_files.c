@@ -33,10 +33,10 @@ void criu_accept_any_size(const char *path) { *APPEND(edits) = (struct edit){dup
 
 void criu_redirect(const char *path, const char *new_path) { *APPEND(edits) = (struct edit){duplicate(path), duplicate(new_path)}; }
 
-uint64_t read_varint(const uint8_t **at, const uint8_t *end) {
+uint64_t read_varint(const uint8_t **cursor, const uint8_t *end) {
   uint64_t value = 0;
-  for (int shift = 0; *at < end && shift < 64; shift += 7) {
-    uint8_t byte = *(*at)++;
+  for (int shift = 0; *cursor < end && shift < 64; shift += 7) {
+    uint8_t byte = *(*cursor)++;
     value |= (uint64_t)(byte & 127) << shift;
     if (!(byte & 128)) break;
   }
@@ -56,13 +56,13 @@ static void write_bytes_field(FILE *out, uint64_t number, const void *content, s
 
 /* Reads the field that starts at field->end. The two messages of interest have only varints and byte strings. */
 static bool next_field(struct field *field, const uint8_t *end) {
-  const uint8_t *at = field->start = field->end;
-  if (at >= end) return false;
-  uint64_t key = read_varint(&at, end), value = read_varint(&at, end);
-  if ((key & 7) != VARINT && ((key & 7) != BYTES || value > (uint64_t)(end - at))) return false;
+  const uint8_t *cursor = field->start = field->end;
+  if (cursor >= end) return false;
+  uint64_t key = read_varint(&cursor, end), value = read_varint(&cursor, end);
+  if ((key & 7) != VARINT && ((key & 7) != BYTES || value > (uint64_t)(end - cursor))) return false;
   field->number = key >> 3;
-  field->content = at;
-  field->end = (key & 7) == BYTES ? at + value : at;
+  field->content = cursor;
+  field->end = (key & 7) == BYTES ? cursor + value : cursor;
   return true;
 }
 

@@ -79,8 +79,8 @@ static bool add_replacement(const struct mapping *mapping, const struct snapshot
   struct replacement replacement = {.device = mapping->device, .inode = mapping->inode};
   replacement.path = is_jvm_statistics(mapping) ? NULL : other_name(mapping, snapshot);
   if (!replacement.path) {
-    mkdir(NAMED, 0700);
-    replacement.path = duplicate(NAMED "/deleted-XXXXXX");
+    mkdir(REPLACEMENTS_DIR, 0700);
+    replacement.path = duplicate(REPLACEMENTS_DIR "/deleted-XXXXXX");
     replacement.is_copy = true;
     int file = mkostemp(replacement.path, O_CLOEXEC);
     if (file < 0) {
@@ -102,11 +102,11 @@ static bool copy_pages(const struct mapping *mapping, int file, off_t offset) {
   static char chunk[CHUNK_BYTES];
   int memory = open(format("/proc/%d/mem", mapping->pid), O_RDONLY | O_CLOEXEC);
   bool is_copied = memory >= 0 && file >= 0;
-  for (uint64_t at = 0, size = mapping->to - mapping->from; is_copied && at < size;) {
-    ssize_t got = pread(memory, chunk, size - at < sizeof chunk ? size - at : sizeof chunk, (off_t)(mapping->from + at));
-    if (got <= 0) break;
-    is_copied = pwrite(file, chunk, (size_t)got, offset + (off_t)at) == got;
-    at += (uint64_t)got;
+  for (uint64_t position = 0, size = mapping->to - mapping->from; is_copied && position < size;) {
+    ssize_t received = pread(memory, chunk, size - position < sizeof chunk ? size - position : sizeof chunk, (off_t)(mapping->from + position));
+    if (received <= 0) break;
+    is_copied = pwrite(file, chunk, (size_t)received, offset + (off_t)position) == received;
+    position += (uint64_t)received;
   }
   if (memory >= 0) close(memory);
   return is_copied;
@@ -137,11 +137,11 @@ static bool make_anonymous(struct remote *remote, const struct mapping *mapping)
   int memory = open(format("/proc/%d/mem", mapping->pid), O_RDWR | O_CLOEXEC);
   if (memory < 0) return false;
   char *copy = allocate(size);
-  size_t held = 0;
-  for (ssize_t got; held < size && (got = pread(memory, copy + held, size - held, from + (off_t)held)) > 0;) held += (size_t)got;
+  size_t copied = 0;
+  for (ssize_t received; copied < size && (received = pread(memory, copy + copied, size - copied, from + (off_t)copied)) > 0;) copied += (size_t)received;
   bool is_done = REMOTE_CALL(remote, SYS_mmap, from, (long)size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1) == from;
-  for (size_t at = 0; is_done && at < held; at += CHUNK_BYTES)
-    is_done = write_memory(mapping->pid, mapping->from + at, copy + at, held - at < CHUNK_BYTES ? held - at : CHUNK_BYTES);
+  for (size_t position = 0; is_done && position < copied; position += CHUNK_BYTES)
+    is_done = write_memory(mapping->pid, mapping->from + position, copy + position, copied - position < CHUNK_BYTES ? copied - position : CHUNK_BYTES);
   is_done = is_done && REMOTE_CALL(remote, SYS_mprotect, from, (long)size, mapping->protection) == 0;
   close(memory);
   free(copy);
@@ -217,9 +217,9 @@ static bool is_used(const char *path, const struct snapshot *snapshot) {
 
 /* A program that keeps creating shared memory would otherwise leave one copy behind at every checkpoint. */
 static void remove_unused_replacements(const struct snapshot *snapshot) {
-  DIR *directory = opendir(NAMED);
+  DIR *directory = opendir(REPLACEMENTS_DIR);
   for (struct dirent *entry; directory && (entry = readdir(directory));)
-    if (starts_with(entry->d_name, "deleted-") && !is_used(format(NAMED "/%s", entry->d_name), snapshot))
+    if (starts_with(entry->d_name, "deleted-") && !is_used(format(REPLACEMENTS_DIR "/%s", entry->d_name), snapshot))
       unlinkat(dirfd(directory), entry->d_name, 0);
   if (directory) closedir(directory);
 }
@@ -229,9 +229,9 @@ const char *deleted_files_replace(struct snapshot *snapshot) {
   bool is_needed = false;
   EACH(mapping, snapshot->mappings) is_needed |= needs_replacement(mapping);
   if (!is_needed) return NULL;
-  const char *why = replace_all(snapshot);
+  const char *reason = replace_all(snapshot);
   EACH(replacement, replacements) free(replacement->path);
   CLEAR(replacements);
-  if (!why) snapshot_take(snapshot);
-  return why;
+  if (!reason) snapshot_take(snapshot);
+  return reason;
 }

@@ -44,15 +44,15 @@ static LIST(struct record) records;
 static bool hash_range(int fd, int64_t from, int64_t to, uint64_t lanes[4]) {
   static uint64_t words[8192];
   while (from < to) {
-    size_t wanted = to - from < (int64_t)sizeof words ? (size_t)(to - from) : sizeof words;
-    if (pread(fd, words, wanted, from) != (ssize_t)wanted) return false;
-    size_t count = (wanted + sizeof *words - 1) / sizeof *words;
-    memset((char *)words + wanted, 0, count * sizeof *words - wanted);
+    size_t size = to - from < (int64_t)sizeof words ? (size_t)(to - from) : sizeof words;
+    if (pread(fd, words, size, from) != (ssize_t)size) return false;
+    size_t count = (size + sizeof *words - 1) / sizeof *words;
+    memset((char *)words + size, 0, count * sizeof *words - size);
     for (size_t i = 0; i < count; i++) {
       uint64_t mixed = (lanes[i % 4] ^ words[i]) * 0x9e3779b97f4a7c15u;
       lanes[i % 4] = mixed ^ mixed >> 29;
     }
-    from += (int64_t)wanted;
+    from += (int64_t)size;
   }
   return true;
 }
@@ -88,7 +88,7 @@ static bool fresh_stat(const char *path, struct stat *file) {
 /* ---- at a checkpoint ---- */
 
 static void add(const char *path, enum use use) {
-  if (*path != '/' || is_below(path, SHARED) || is_below(path, "/proc") || is_below(path, "/sys")) return;
+  if (*path != '/' || is_below(path, SHM_DIR) || is_below(path, "/proc") || is_below(path, "/sys")) return;
   /* The mappings of one file are adjacent, so searching backwards is quick. */
   for (size_t i = records.count; i-- > 0;) {
     if (strcmp(records.items[i].path, path) != 0) continue;
@@ -105,7 +105,7 @@ static enum use use_of(const struct descriptor *descriptor) {
   return descriptor->position < descriptor->file.st_size ? OVERWRITTEN : access == O_RDWR ? READ_AND_EXTENDED : EXTENDED;
 }
 
-static void forget_records(void) {
+static void clear_records(void) {
   EACH(record, records) free(record->path);
   CLEAR(records);
 }
@@ -116,7 +116,7 @@ static void add_current_directory(pid_t pid, const char *job_directory) {
   ssize_t size = readlink(format("/proc/%d/cwd", pid), path, sizeof path - 1);
   if (size <= 0) return;
   path[size] = 0;
-  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, "/tmp") == 0 || strcmp(path, "/var/tmp") == 0 || is_of_system(path);
+  bool is_on_every_machine = strcmp(path, "/") == 0 || strcmp(path, "/tmp") == 0 || strcmp(path, "/var/tmp") == 0 || is_system_path(path);
   if (!is_on_every_machine && !(job_directory && is_below(path, job_directory))) add(path, LISTED);
 }
 
@@ -142,7 +142,7 @@ void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char 
     write_word(notes, record->path, strlen(record->path));
     fputc('\n', notes);
   }
-  forget_records();
+  clear_records();
 }
 
 /* ---- before a restore ---- */
@@ -150,13 +150,13 @@ void files_write_notes(FILE *notes, const struct snapshot *snapshot, const char 
 bool files_read_note(char *words) {
   struct record record = {0};
   unsigned use;
-  int path_at = 0;
+  int path_offset = 0;
   if (sscanf(words, "%u %" SCNd64 " %" SCNd64 " %" SCNu64 " %" SCNx64 " %n", &use, &record.size, &record.modified_ns, &record.inode, &record.hash,
-             &path_at) < 5 || use >= USES)
+             &path_offset) < 5 || use >= USES)
     return false;
-  decode_word(words + path_at);
+  decode_word(words + path_offset);
   record.use = use;
-  record.path = duplicate(words + path_at);
+  record.path = duplicate(words + path_offset);
   *APPEND(records) = record;
   return true;
 }
@@ -165,11 +165,11 @@ bool files_read_note(char *words) {
 bool files_read_legacy_note(const char *words) {
   static const enum use uses[] = {OVERWRITTEN, EXTENDED, APPENDED, APPENDED};
   struct record record = {.is_legacy = true};
-  unsigned how;
-  int path_at = 0;
-  if (sscanf(words, "%" SCNd64 " %u %" SCNd64 " %n", &record.size, &how, &record.modified_ns, &path_at) < 3 || how >= LENGTH(uses)) return false;
-  record.use = uses[how];
-  record.path = duplicate(words + path_at);
+  unsigned legacy_use;
+  int path_offset = 0;
+  if (sscanf(words, "%" SCNd64 " %u %" SCNd64 " %n", &record.size, &legacy_use, &record.modified_ns, &path_offset) < 3 || legacy_use >= LENGTH(uses)) return false;
+  record.use = uses[legacy_use];
+  record.path = duplicate(words + path_offset);
   *APPEND(records) = record;
   return true;
 }
@@ -204,7 +204,7 @@ static bool tolerates_change(struct record *record, const struct stat *file) {
 static bool is_equal_copy(const struct record *record, const struct stat *file, bool looks_unchanged) {
   if (record->use > READ || file->st_size != record->size) return false;
   if (record->hash == NO_HASH) return looks_unchanged; /* a program that may be executed but not read */
-  bool is_sample_enough = looks_unchanged || is_hashed_whole(record) || record->use == LIBRARY || is_of_system(record->path);
+  bool is_sample_enough = looks_unchanged || is_hashed_whole(record) || record->use == LIBRARY || is_system_path(record->path);
   return is_sample_enough && has_same_content(record, file);
 }
 
@@ -225,15 +225,15 @@ static const char *check(struct record *record, const char *directory, bool *is_
 }
 
 const char *files_restore(const char *directory, bool *is_stale) {
-  const char *why = NULL;
+  const char *reason = NULL;
   EACH(record, records) {
-    if (!why) why = check(record, directory, is_stale);
+    if (!reason) reason = check(record, directory, is_stale);
   }
   /* Nothing is cut back unless every file has passed. */
   EACH(record, records) {
-    if (!why && record->must_truncate && truncate(record->path, record->size) < 0)
-      why = format("cannot truncate %s to its size at the checkpoint: %s", record->path, strerror(errno));
+    if (!reason && record->must_truncate && truncate(record->path, record->size) < 0)
+      reason = format("cannot truncate %s to its size at the checkpoint: %s", record->path, strerror(errno));
   }
-  forget_records();
-  return why;
+  clear_records();
+  return reason;
 }

@@ -23,7 +23,7 @@ enum { IN_THIS_IMAGE = -1 };
 struct library {
   char *path;
   char *name;           /* in the image */
-  int64_t older_offset; /* where the older image has it, or IN_THIS_IMAGE */
+  int64_t base_offset; /* where the older image has it, or IN_THIS_IMAGE */
   int64_t size, modified_ns;
   unsigned mode;
   bool is_redirected;
@@ -31,7 +31,7 @@ struct library {
 
 static LIST(struct library) libraries;
 
-bool is_of_system(const char *path) {
+bool is_system_path(const char *path) {
   return starts_with(path, "/usr/") || starts_with(path, "/lib") || starts_with(path, "/bin/") || strcmp(path, "/etc/ld.so.cache") == 0;
 }
 
@@ -41,7 +41,7 @@ static struct library *library_at(const char *path) {
   return NULL;
 }
 
-void libraries_forget(void) {
+void libraries_clear(void) {
   EACH(library, libraries) free(library->path), free(library->name);
   CLEAR(libraries);
 }
@@ -58,11 +58,11 @@ static bool is_program(const char *path) {
 
 static void add(const char *path) {
   struct stat file;
-  if (!is_of_system(path) || library_at(path) || stat(path, &file) < 0 || !S_ISREG(file.st_mode)) return;
+  if (!is_system_path(path) || library_at(path) || stat(path, &file) < 0 || !S_ISREG(file.st_mode)) return;
   if (file.st_size > DATA_BYTES_MAX && !is_program(path)) return;
   /* The name depends only on the file, so that a later image can find it in this one. */
   uint64_t hash = 0;
-  for (const char *at = path; *at; at++) hash = (hash ^ (unsigned char)*at) * 0x100000001b3u;
+  for (const char *cursor = path; *cursor; cursor++) hash = (hash ^ (unsigned char)*cursor) * 0x100000001b3u;
   char *name = duplicate(format("libraries/%" PRIx64 "-%lx-%" PRIx64, hash, file.st_size, nanos(file.st_mtim)));
   *APPEND(libraries) = (struct library){duplicate(path), name, IN_THIS_IMAGE, file.st_size, nanos(file.st_mtim), file.st_mode & 07777, false};
 }
@@ -78,7 +78,7 @@ static bool is_written(const char *path, const struct snapshot *snapshot) {
   return false;
 }
 
-bool libraries_write(FILE *notes, const char *image, const struct snapshot *snapshot, const char *older_image) {
+bool libraries_write(FILE *notes, const char *image, const struct snapshot *snapshot, const char *base_image) {
   EACH(mapping, snapshot->mappings) {
     if (!mapping->is_deleted) add(mapping->path);
   }
@@ -88,14 +88,14 @@ bool libraries_write(FILE *notes, const char *image, const struct snapshot *snap
   bool is_written_out = mkdir(format("%s/libraries", image), 0700) == 0;
   EACH(library, libraries) {
     if (is_written(library->path, snapshot)) continue;
-    if (older_image) library->older_offset = older_image_offset(library->name);
-    if (library->older_offset == IN_THIS_IMAGE) is_written_out &= copy_file(library->path, format("%s/%s", image, library->name));
-    fprintf(notes, "library %" PRId64 " %" PRId64 " %" PRId64 " %o %s", library->older_offset, library->size, library->modified_ns, library->mode,
+    if (base_image) library->base_offset = base_image_offset(library->name);
+    if (library->base_offset == IN_THIS_IMAGE) is_written_out &= copy_file(library->path, format("%s/%s", image, library->name));
+    fprintf(notes, "library %" PRId64 " %" PRId64 " %" PRId64 " %o %s", library->base_offset, library->size, library->modified_ns, library->mode,
             library->name);
     write_word(notes, library->path, strlen(library->path));
     fputc('\n', notes);
   }
-  libraries_forget();
+  libraries_clear();
   return is_written_out;
 }
 
@@ -104,12 +104,12 @@ bool libraries_write(FILE *notes, const char *image, const struct snapshot *snap
 bool libraries_read_note(char *words) {
   struct library library = {0};
   char name[96];
-  int path_at = 0;
-  if (sscanf(words, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %o %95s %n", &library.older_offset, &library.size, &library.modified_ns, &library.mode, name,
-             &path_at) < 5)
+  int path_offset = 0;
+  if (sscanf(words, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %o %95s %n", &library.base_offset, &library.size, &library.modified_ns, &library.mode, name,
+             &path_offset) < 5)
     return false;
-  decode_word(words + path_at);
-  library.path = duplicate(words + path_at);
+  decode_word(words + path_offset);
+  library.path = duplicate(words + path_offset);
   library.name = duplicate(name);
   *APPEND(libraries) = library;
   return true;
@@ -117,29 +117,29 @@ bool libraries_read_note(char *words) {
 
 /* Versions 1 and 2 of the image carry only the programs as files. Their libraries are part of the memory. */
 bool libraries_read_legacy_note(const char *words, const char *image) {
-  int number, path_at = 0;
+  int number, path_offset = 0;
   struct stat copy;
-  if (sscanf(words, "%d %n", &number, &path_at) < 1 || stat(format("%s/programs/%d", image, number), &copy) < 0) return false;
+  if (sscanf(words, "%d %n", &number, &path_offset) < 1 || stat(format("%s/programs/%d", image, number), &copy) < 0) return false;
   char *name = duplicate(format("programs/%d", number));
-  *APPEND(libraries) = (struct library){duplicate(words + path_at), name, IN_THIS_IMAGE, copy.st_size, 0, copy.st_mode & 07777, false};
+  *APPEND(libraries) = (struct library){duplicate(words + path_offset), name, IN_THIS_IMAGE, copy.st_size, 0, copy.st_mode & 07777, false};
   return true;
 }
 
 static bool is_installed(const struct library *library, int source, off_t offset) {
-  static char carried[1 << 16], installed[sizeof carried];
+  static char saved[1 << 16], installed[sizeof saved];
   struct stat file;
   int fd = open(library->path, O_RDONLY | O_CLOEXEC);
   bool is_same = fd >= 0 && fstat(fd, &file) == 0 && file.st_size == library->size && (file.st_mode & 07777) == library->mode;
   bool must_compare = is_same && nanos(file.st_mtim) != library->modified_ns;
   for (ssize_t got; must_compare && is_same && (got = read(fd, installed, sizeof installed)) != 0; offset += got)
-    is_same = got > 0 && pread(source, carried, (size_t)got, offset) == got && memcmp(carried, installed, (size_t)got) == 0;
+    is_same = got > 0 && pread(source, saved, (size_t)got, offset) == got && memcmp(saved, installed, (size_t)got) == 0;
   if (fd >= 0) close(fd);
   return is_same;
 }
 
 static bool redirect(struct library *library, int source, off_t offset) {
-  char copy[] = NAMED "/library-XXXXXX";
-  mkdir(NAMED, 0700);
+  char copy[] = REPLACEMENTS_DIR "/library-XXXXXX";
+  mkdir(REPLACEMENTS_DIR, 0700);
   int file = mkostemp(copy, O_CLOEXEC);
   if (file < 0) return false;
   off_t end = offset + library->size;
@@ -152,9 +152,9 @@ static bool redirect(struct library *library, int source, off_t offset) {
 
 const char *libraries_restore(const char *image) {
   EACH(library, libraries) {
-    bool is_here = library->older_offset == IN_THIS_IMAGE;
-    int source = is_here ? open(format("%s/%s", image, library->name), O_RDONLY | O_CLOEXEC) : dup(older_image_descriptor());
-    off_t offset = is_here ? 0 : library->older_offset;
+    bool is_in_this_image = library->base_offset == IN_THIS_IMAGE;
+    int source = is_in_this_image ? open(format("%s/%s", image, library->name), O_RDONLY | O_CLOEXEC) : dup(base_image_descriptor());
+    off_t offset = is_in_this_image ? 0 : library->base_offset;
     bool is_available = source >= 0 && (is_installed(library, source, offset) || redirect(library, source, offset));
     if (source >= 0) close(source);
     if (!is_available) return format("%s differs on this node, and the copy in the checkpoint cannot be installed", library->path);

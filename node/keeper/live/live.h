@@ -11,14 +11,14 @@
 #include <sys/types.h>
 
 /* Within the namespaces of a program, the same on every node: */
-#define SHARED "/dev/shm"              /* memory files; they travel */
-#define OWN SHARED "/.mosey"           /* what is Mosey's there */
-#define GUARD OWN "/guard"             /* the same bytes wherever it goes on, so it travels too */
-#define INPUT OWN "/stdin"             /* the file that is its standard input */
-#define NOTES OWN "/run"               /* what CRIU has learnt of this machine's kernel */
-#define NOTES_OUTSIDE SHARED "/mosey-%u" /* where they are without these namespaces, by user */
-#define NAMED SHARED "/.named"         /* replacements for deleted files and for libraries */
-#define TRAVELS SHARED "/job"          /* the directory that travels with it, which lies on a disk */
+#define SHM_DIR "/dev/shm"              /* memory files; they travel */
+#define INTERNAL_DIR SHM_DIR "/.mosey"           /* what is Mosey's there */
+#define GUARD_PATH INTERNAL_DIR "/guard"             /* the same bytes wherever it goes on, so it travels too */
+#define STDIN_PATH INTERNAL_DIR "/stdin"             /* the file that is its standard input */
+#define CRIU_CACHE_DIR INTERNAL_DIR "/run"               /* what CRIU has learnt of this machine's kernel */
+#define HOST_CACHE_DIR SHM_DIR "/mosey-%u" /* where they are without these namespaces, by user */
+#define REPLACEMENTS_DIR SHM_DIR "/.named"         /* replacements for deleted files and for libraries */
+#define PRIVATE_DIR SHM_DIR "/job"          /* the directory that travels with it, which lies on a disk */
 
 /* A pipe as large as anybody may have one: all input fits that a daemon has sent ahead. */
 enum { PIPE_BYTES = 1 << 20 };
@@ -26,44 +26,44 @@ enum { PIPE_BYTES = 1 << 20 };
 enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 
 /* What it was called with. */
-struct wish {
+struct options {
   const char *criu, *guard;
   const char *images;   /* a new image is left in its subdirectory "commit" */
   const char *source;   /* the image to resume from, if there is one */
-  const char *travels;  /* NULL: nothing but the program travels */
+  const char *private_dir;  /* NULL: nothing but the program travels */
   char *directory;      /* where it is to begin */
   bool shares_directory; /* every machine that runs the job sees the same directory there */
   const char *export;   /* a directory on the mount of the home's files; NULL: there is no mount */
   char *input_file;     /* the file that is its standard input; NULL: it is none */
-  bool root;            /* the machine's own: no user namespace is needed */
-  char **words;
+  bool is_root;            /* the machine's own: no user namespace is needed */
+  char **argv;
 };
 
 /* How the outer process and the inner one talk: one record a packet. */
-struct word {
-  enum { SIGNAL_IT, HAS_ENDED } what;
+struct message {
+  enum { FORWARD_SIGNAL, JOB_EXITED } type;
   int value; /* a signal's number; how it has ended, as wait(2) says it */
 };
 
 /* inside.c */
 
 /* Runs as the first process of the new namespaces. */
-_Noreturn void inside(const struct wish *wish, int outer);
+_Noreturn void supervisor_run(const struct options *options, int outer_fd);
 
 /* probe.c: moves a small program here, to see whether it can be done; says so in a line, or why not and what cures it */
 
-int probe(const struct wish *wish);
+int probe(const struct options *options);
 
 /* Where the program lies that is meant, as execvp(3) looks for it: PATH_MAX bytes; the errno that tells most, or 0. */
 int find_program(const char *name, char *path);
 
 /* answers.c: lines to the daemon */
 
-void answer(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void reply(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Returns when all of them have been read, or nobody reads them any more. */
-void await_answers_taken(void);
+void await_replies_read(void);
 /* An unchanging reason, or one that is good until the next call. */
-const char *because(const char *what, int error);
+const char *errno_message(const char *context, int error);
 
 /* processes.c: the job's processes, which are all in the PID namespace except this supervisor */
 
@@ -74,16 +74,16 @@ struct stopped {
 };
 
 /* Reads /proc/PROCESS/NAME as far as it fits; "" if it does not exist. */
-void read_about(pid_t process, const char *name, char *text, size_t room);
+void read_proc_file(pid_t process, const char *name, char *text, size_t capacity);
 /* Returns a field of /proc/THREAD/status, or 0. */
 uint64_t status_number(pid_t thread, const char *field, int base);
 /* Returns the state letter of /proc/THREAD/stat; 'X' if the thread is gone. */
 char state_of(pid_t thread);
 pid_t parent_of(pid_t process);
 /* These return the sum of the action's results. */
-int each_process(int (*act)(pid_t));
-int each_thread(int (*act)(pid_t));
-int each_thread_of(pid_t process, int (*act)(pid_t));
+int each_process(int (*action)(pid_t));
+int each_thread(int (*action)(pid_t));
+int each_thread_of(pid_t process, int (*action)(pid_t));
 /* Counts the different signals that are pending for each thread, except those that a stop causes. */
 int count_pending_signals(void);
 #define NOT_STOPPED "timed out pausing a process of the job; it may be blocked on disk I/O"
@@ -109,7 +109,7 @@ struct snapshot;
 
 /* checkpoint.c: on success the job is stopped and the snapshot describes it. The caller resumes the job either way. */
 
-const char *prepare_checkpoint(const struct wish *wish, bool carries_locks, struct stopped *stopped, struct snapshot *snapshot);
+const char *prepare_checkpoint(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot);
 
 /* mount.c: both run while the job is stopped */
 
@@ -121,12 +121,12 @@ const char *mount_mark(const char *export, const char *image);
 /* locks.c: parking and adopting run while the job is stopped */
 
 const char *locks_park(const char *export, const char *image, const struct snapshot *snapshot);
-const char *locks_check_host(const struct wish *wish);
-const char *locks_adopt(const struct wish *wish, bool *is_stale);
+const char *locks_check_host(const struct options *options);
+const char *locks_adopt(const struct options *options, bool *is_stale);
 
 /* obstacles.c, sockets.c */
 
-const char *lasting_obstacle(const struct snapshot *snapshot);
+const char *permanent_obstacle(const struct snapshot *snapshot);
 const char *transient_obstacle(const struct snapshot *snapshot);
 bool has_unmovable_connection(const struct snapshot *snapshot);
 /* Explains CRIU's refusal of a Unix socket. */
@@ -174,20 +174,20 @@ const char *scratch_check(void);
 /* libraries.c */
 
 /* Whether a file comes with the operating system. Users keep files elsewhere identical themselves. */
-bool is_of_system(const char *path);
-bool libraries_write(FILE *notes, const char *image, const struct snapshot *snapshot, const char *older_image);
+bool is_system_path(const char *path);
+bool libraries_write(FILE *notes, const char *image, const struct snapshot *snapshot, const char *base_image);
 bool libraries_read_note(char *words);
 bool libraries_read_legacy_note(const char *words, const char *image);
 const char *libraries_restore(const char *image);
 bool libraries_is_redirected(const char *path);
-void libraries_forget(void);
+void libraries_clear(void);
 
 /* criu_files.c: the edits take effect together */
 
 void criu_accept_any_size(const char *path);
 void criu_redirect(const char *path, const char *new_path);
 bool criu_apply_edits(const char *images);
-uint64_t read_varint(const uint8_t **at, const uint8_t *end);
+uint64_t read_varint(const uint8_t **cursor, const uint8_t *end);
 
 /* tree.c */
 
@@ -198,18 +198,18 @@ const char *tree_rebuild(const char *root, const char *manifest);
 /* memory.c: large memory goes past CRIU */
 
 /* Before CRIU dumps: it writes no pages of processes. Returns for how many, or -1. */
-int memory_hide(const char *images);
+int memory_skip_pages(const char *images);
 /* Afterwards: writes what has changed since an older image. */
-bool memory_write(const char *images, const char *older_image, int hidden);
+bool memory_write(const char *images, const char *base_image, int skipped);
 /* Before CRIU restores: leaves to it what it has to do itself. */
 bool memory_prepare(const char *images);
 /* Afterwards, while all still stand still. */
 bool memory_fill(void);
 
 /* Returns where the older image of the last memory_write holds a file, or -1. */
-int64_t older_image_offset(const char *name);
+int64_t base_image_offset(const char *name);
 /* The open older image, between memory_prepare and memory_fill. */
-int older_image_descriptor(void);
+int base_image_descriptor(void);
 
 /* images.c: an image is a directory with CRIU's files and Mosey's own */
 
@@ -224,23 +224,23 @@ struct image {
 
 /* What the daemon has asked for. */
 struct image_request {
-  bool ends;              /* the job is killed afterwards */
-  bool carries_libraries; /* the image must also work with other builds of the system's libraries */
-  bool carries_locks;     /* the next host mounts the home's files too */
-  const char *older;      /* the path of an image that this one may build on, or NULL */
+  bool kills_job;              /* the job is killed afterwards */
+  bool includes_libraries; /* the image must also work with other builds of the system's libraries */
+  bool includes_locks;     /* the next host mounts the home's files too */
+  const char *base_image;      /* the path of an image that this one may build on, or NULL */
 };
 
 bool image_exists(const char *directory);
-const char *image_write(const struct wish *wish, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
+const char *image_write(const struct options *options, pid_t root, struct image *image, const struct snapshot *snapshot, struct image_request request,
                         int input);
 /* Completes the image of a job that has been killed, by moving its private directory in. */
-const char *image_take_directory(const struct wish *wish);
+const char *image_move_private_dir(const struct options *options);
 const char *image_read(const char *directory, struct image *image);
-const char *image_restore(const struct wish *wish, struct image *image, const int streams[3], pid_t *root);
-bool put_input_back(const char *images, int stream);
+const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root);
+bool restore_unread_input(const char *images, int stream);
 /* It is in memory again. */
-void image_delete(const struct wish *wish);
-void delete_all(const char *path, const struct wish *wish);
+void image_delete(const struct options *options);
+void delete_tree(const char *path, const struct options *options);
 bool copy_file(const char *from, const char *to);
 
 /* clocks.c */

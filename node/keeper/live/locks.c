@@ -15,23 +15,23 @@
 
 enum owner { DESCRIPTION, PROCESS };
 
-static const char NOT_CARRIED[] = "cannot transfer the job's file locks";
+static const char TRANSFER_FAILED[] = "cannot transfer the job's file locks";
 
-static struct flock introduction(pid_t pid, int fd, enum owner owner) {
+static struct flock identifying_lock(pid_t pid, int fd, enum owner owner) {
   return (struct flock){.l_type = F_WRLCK, .l_start = (1ll << 62) + ((int64_t)pid << 32) + ((int64_t)fd << 1) + owner, .l_len = 1};
 }
 
 /* Returns 1 if the job has any lock on the file, 0 if not, and -1 on failure. */
-static int introduce_description(pid_t pid, int fd) {
-  struct flock lock = introduction(pid, fd, DESCRIPTION);
+static int identify_description(pid_t pid, int fd) {
+  struct flock lock = identifying_lock(pid, fd, DESCRIPTION);
   int borrowed = borrow_descriptor(pid, fd);
   int result = borrowed < 0 ? -1 : fcntl(borrowed, F_OFD_GETLK, &lock);
   if (borrowed >= 0) close(borrowed);
   return result < 0 ? -1 : lock.l_type != F_UNLCK;
 }
 
-static bool introduce_process(pid_t pid, int fd) {
-  struct flock lock = introduction(pid, fd, PROCESS);
+static bool identify_process(pid_t pid, int fd) {
+  struct flock lock = identifying_lock(pid, fd, PROCESS);
   struct remote remote;
   if (!remote_begin(&remote, pid)) return false;
   long argument = remote_argument(&remote, &lock, sizeof lock);
@@ -46,31 +46,31 @@ const char *locks_park(const char *export, const char *image, const struct snaps
   bool is_done = stat(export, &root) == 0;
   EACH(descriptor, snapshot->descriptors) {
     if (!is_done || descriptor->file.st_dev != root.st_dev || !S_ISREG(descriptor->file.st_mode) || (descriptor->flags & O_PATH)) continue;
-    int is_locked = introduce_description(descriptor->pid, descriptor->fd);
+    int is_locked = identify_description(descriptor->pid, descriptor->fd);
     if (is_locked == 0) continue;
     if (!notes) notes = fopen(format("%s/locks", image), "we");
-    is_done = is_locked > 0 && notes && introduce_process(descriptor->pid, descriptor->fd);
+    is_done = is_locked > 0 && notes && identify_process(descriptor->pid, descriptor->fd);
     if (is_done) fprintf(notes, "%d %d\n", descriptor->pid, descriptor->fd);
   }
   if (notes && fclose(notes) != 0) is_done = false;
-  return is_done ? mount_command(export, "parked") : NOT_CARRIED;
+  return is_done ? mount_command(export, "parked") : TRANSFER_FAILED;
 }
 
-const char *locks_check_host(const struct wish *wish) {
-  bool has_locks = access(format("%s/locks", wish->source), F_OK) == 0;
-  return has_locks && !wish->export ? "the job holds file locks, which can be restored only on a node that mounts the job's files from the home node" : NULL;
+const char *locks_check_host(const struct options *options) {
+  bool has_locks = access(format("%s/locks", options->source), F_OK) == 0;
+  return has_locks && !options->export ? "the job holds file locks, which can be restored only on a node that mounts the job's files from the home node" : NULL;
 }
 
-const char *locks_adopt(const struct wish *wish, bool *is_stale) {
-  FILE *notes = fopen(format("%s/locks", wish->source), "re");
+const char *locks_adopt(const struct options *options, bool *is_stale) {
+  FILE *notes = fopen(format("%s/locks", options->source), "re");
   if (!notes) return NULL;
   int pid, fd;
-  const char *why = mount_command(wish->export, "adopt");
-  while (!why && fscanf(notes, "%d %d", &pid, &fd) == 2)
-    if (introduce_description(pid, fd) < 0 || !introduce_process(pid, fd)) why = NOT_CARRIED;
+  const char *reason = mount_command(options->export, "adopt");
+  while (!reason && fscanf(notes, "%d %d", &pid, &fd) == 2)
+    if (identify_description(pid, fd) < 0 || !identify_process(pid, fd)) reason = TRANSFER_FAILED;
   fclose(notes);
-  if (why) return why;
-  why = mount_command(wish->export, "adopted");
-  *is_stale = why;
-  return why;
+  if (reason) return reason;
+  reason = mount_command(options->export, "adopted");
+  *is_stale = reason;
+  return reason;
 }

@@ -38,9 +38,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ORDERS = 3, ANSWERS = 4 };
+enum { COMMAND_FD = 3, REPLY_FD = 4 };
 
-static bool put(pid_t pid, const char *name, const char *text) {
+static bool write_proc_file(pid_t pid, const char *name, const char *text) {
   char path[64];
   snprintf(path, sizeof path, "/proc/%d/%s", pid, name);
   int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -54,51 +54,51 @@ static bool map_ids(pid_t pid) {
   char user[32], group[32];
   snprintf(user, sizeof user, "%u %u 1", getuid(), getuid());
   snprintf(group, sizeof group, "%u %u 1", getgid(), getgid());
-  return put(pid, "setgroups", "deny") && put(pid, "uid_map", user) && put(pid, "gid_map", group);
+  return write_proc_file(pid, "setgroups", "deny") && write_proc_file(pid, "uid_map", user) && write_proc_file(pid, "gid_map", group);
 }
 
-static _Noreturn void run_plain(const struct wish *wish, const sigset_t *mask, const char *why) {
-  if (image_exists(wish->source)) {
-    answer("lost %s", why);
+static _Noreturn void run_plain(const struct options *options, const sigset_t *mask, const char *reason) {
+  if (image_exists(options->source)) {
+    reply("lost %s", reason);
     _exit(STATUS_FAILED);
   }
-  answer("plain %s", why);
-  fcntl(ORDERS, F_SETFD, FD_CLOEXEC);
-  fcntl(ANSWERS, F_SETFD, FD_CLOEXEC);
+  reply("plain %s", reason);
+  fcntl(COMMAND_FD, F_SETFD, FD_CLOEXEC);
+  fcntl(REPLY_FD, F_SETFD, FD_CLOEXEC);
   sigprocmask(SIG_SETMASK, mask, NULL);
-  execvp(wish->words[0], wish->words);
-  answer("refused %d", errno);
+  execvp(options->argv[0], options->argv);
+  reply("refused %d", errno);
   _exit(127);
 }
 
-static _Noreturn void end_as(int status) {
+static _Noreturn void exit_with_status(int status) {
   if (!WIFSIGNALED(status)) _exit(WEXITSTATUS(status));
-  struct rlimit none = {0, 0};
+  struct rlimit zero_limit = {0, 0};
   sigset_t all;
   sigfillset(&all);
-  setrlimit(RLIMIT_CORE, &none);
+  setrlimit(RLIMIT_CORE, &zero_limit);
   signal(WTERMSIG(status), SIG_DFL);
   sigprocmask(SIG_UNBLOCK, &all, NULL);
   raise(WTERMSIG(status));
   _exit(128 + WTERMSIG(status));
 }
 
-static _Noreturn void watch(pid_t first, int inner, const sigset_t *all) {
+static _Noreturn void relay_signals(pid_t supervisor, int supervisor_fd, const sigset_t *all) {
   int signals = signalfd(-1, all, SFD_CLOEXEC | SFD_NONBLOCK), status = SIGKILL;
   while (true) {
-    struct pollfd polled[2] = {{signals, POLLIN, 0}, {inner, POLLIN, 0}};
+    struct pollfd polled[2] = {{signals, POLLIN, 0}, {supervisor_fd, POLLIN, 0}};
     poll(polled, 2, -1);
-    struct word word;
-    if (recv(inner, &word, sizeof word, MSG_DONTWAIT) == sizeof word && word.what == HAS_ENDED) status = word.value;
-    struct signalfd_siginfo told;
-    while (read(signals, &told, sizeof told) == sizeof told) {
-      int number = (int)told.ssi_signo;
-      if (number == SIGCHLD && waitpid(first, NULL, WNOHANG) == first) {
-        if (recv(inner, &word, sizeof word, MSG_DONTWAIT) == sizeof word && word.what == HAS_ENDED) status = word.value;
-        end_as(status);
+    struct message message;
+    if (recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT) == sizeof message && message.type == JOB_EXITED) status = message.value;
+    struct signalfd_siginfo info;
+    while (read(signals, &info, sizeof info) == sizeof info) {
+      int number = (int)info.ssi_signo;
+      if (number == SIGCHLD && waitpid(supervisor, NULL, WNOHANG) == supervisor) {
+        if (recv(supervisor_fd, &message, sizeof message, MSG_DONTWAIT) == sizeof message && message.type == JOB_EXITED) status = message.value;
+        exit_with_status(status);
       }
-      word = (struct word){SIGNAL_IT, number};
-      if (number != SIGCHLD) send(inner, &word, sizeof word, MSG_NOSIGNAL);
+      message = (struct message){FORWARD_SIGNAL, number};
+      if (number != SIGCHLD) send(supervisor_fd, &message, sizeof message, MSG_NOSIGNAL);
     }
   }
 }
@@ -119,59 +119,59 @@ static const char *locate_criu(const char *name) {
 }
 
 int main(int count, char **arguments) {
-  struct wish wish = {.criu = "criu", .guard = "mosd-guard", .root = geteuid() == 0};
-  bool probes = false;
-  syscall(SYS_close_range, ANSWERS + 1, ~0u, 0); /* what somebody has left open would be in no image */
+  struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0};
+  bool is_probe = false;
+  syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* what somebody has left open would be in no image */
   for (int option; (option = getopt(count, arguments, "+c:g:t:m:ps")) > 0;) {
-    if (option == 'c') wish.criu = optarg;
-    if (option == 'g') wish.guard = optarg;
-    if (option == 't') wish.travels = optarg;
-    if (option == 'm') wish.export = optarg;
-    if (option == 's') wish.shares_directory = true;
-    if (option == 'p') probes = true;
+    if (option == 'c') options.criu = optarg;
+    if (option == 'g') options.guard = optarg;
+    if (option == 't') options.private_dir = optarg;
+    if (option == 'm') options.export = optarg;
+    if (option == 's') options.shares_directory = true;
+    if (option == 'p') is_probe = true;
     if (option == '?') return 2;
   }
-  wish.criu = locate_criu(wish.criu);
-  if (probes) return probe(&wish);
+  options.criu = locate_criu(options.criu);
+  if (is_probe) return probe(&options);
   if (count - optind < 2) {
     fprintf(stderr, "mosd-live: this program is started by mosd; do not run it directly\n");
     return 2;
   }
-  wish.images = arguments[optind];
-  wish.words = arguments + optind + 1;
-  wish.directory = getcwd(NULL, 0);
-  wish.input_file = input_file();
+  options.images = arguments[optind];
+  options.argv = arguments + optind + 1;
+  options.directory = getcwd(NULL, 0);
+  options.input_file = input_file();
   /* An image that the daemon could not take is still where the last run left it. */
-  const char *left = format("%s/commit", wish.images);
-  wish.source = image_exists(left) ? duplicate(left) : wish.images;
-  fcntl(ORDERS, F_SETFD, FD_CLOEXEC);
-  fcntl(ANSWERS, F_SETFD, FD_CLOEXEC);
+  const char *leftover = format("%s/commit", options.images);
+  options.source = image_exists(leftover) ? duplicate(leftover) : options.images;
+  fcntl(COMMAND_FD, F_SETFD, FD_CLOEXEC);
+  fcntl(REPLY_FD, F_SETFD, FD_CLOEXEC);
 
-  int talk[2], gate[2];
-  sigset_t all, before;
+  int sockets[2], start_pipe[2];
+  sigset_t all, old_mask;
   sigfillset(&all);
-  sigprocmask(SIG_SETMASK, &all, &before);
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, talk) < 0 || pipe2(gate, O_CLOEXEC) < 0) run_plain(&wish, &before, "cannot open more file descriptors");
-  int spaces = CLONE_NEWPID | CLONE_NEWNS | (wish.root ? 0 : CLONE_NEWUSER);
-  pid_t first = (pid_t)syscall(SYS_clone, spaces | SIGCHLD, 0, 0, 0, 0);
-  if (first == 0) {
-    char go;
-    close(talk[0]);
-    close(gate[1]);
-    if (read(gate[0], &go, 1) != 1) _exit(0);
-    close(gate[0]);
-    inside(&wish, talk[1]);
+  sigprocmask(SIG_SETMASK, &all, &old_mask);
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0 || pipe2(start_pipe, O_CLOEXEC) < 0) run_plain(&options, &old_mask, "cannot open more file descriptors");
+  int namespaces = CLONE_NEWPID | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
+  pid_t supervisor = (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0, 0, 0, 0);
+  if (supervisor == 0) {
+    char byte;
+    close(sockets[0]);
+    close(start_pipe[1]);
+    if (read(start_pipe[0], &byte, 1) != 1) _exit(0);
+    close(start_pipe[0]);
+    supervisor_run(&options, sockets[1]);
   }
-  if (first < 0) run_plain(&wish, &before, because("cannot create namespaces on this node", errno));
-  close(gate[0]);
-  if (!wish.root && !map_ids(first)) {
-    const char *why = because("cannot set up a user namespace on this node", errno);
-    close(gate[1]);
-    waitpid(first, NULL, 0);
-    run_plain(&wish, &before, why);
+  if (supervisor < 0) run_plain(&options, &old_mask, errno_message("cannot create namespaces on this node", errno));
+  close(start_pipe[0]);
+  if (!options.is_root && !map_ids(supervisor)) {
+    const char *reason = errno_message("cannot set up a user namespace on this node", errno);
+    close(start_pipe[1]);
+    waitpid(supervisor, NULL, 0);
+    run_plain(&options, &old_mask, reason);
   }
-  close(talk[1]);
-  if (write(gate[1], "", 1) != 1) _exit(STATUS_FAILED);
-  close(gate[1]);
-  watch(first, talk[0], &all);
+  close(sockets[1]);
+  if (write(start_pipe[1], "", 1) != 1) _exit(STATUS_FAILED);
+  close(start_pipe[1]);
+  relay_signals(supervisor, sockets[0], &all);
 }

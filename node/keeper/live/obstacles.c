@@ -20,7 +20,7 @@ static const char SYSTEM_V_MEMORY[] = "the job uses System V shared memory";
 static const char NETWORK[] = "the job has an open network connection";
 
 static const struct snapshot *job;
-static const char *found;
+static const char *obstacle;
 
 /* ---- lasting obstacles ---- */
 
@@ -47,27 +47,27 @@ static const char *descriptor_obstacle(const struct descriptor *descriptor) {
     return format("the job has the device %s open", path);
   if (sscanf(path, "/proc/%d/task/%d", &process, &thread) == 2 && process != thread)
     return format("the job has %s open, and CRIU cannot reopen the files of a thread", path);
-  if (is_below(path, SHARED) && is_sqlite_database(descriptor))
+  if (is_below(path, SHM_DIR) && is_sqlite_database(descriptor))
     return format("the job has the SQLite database %s open, and SQLite stops writing to a file that was copied; keep it in a shared directory", path);
   return NULL;
 }
 
 static ino_t mount_namespace(pid_t pid) {
-  struct stat space;
-  return stat(format("/proc/%d/ns/mnt", pid), &space) < 0 ? 0 : space.st_ino;
+  struct stat namespace;
+  return stat(format("/proc/%d/ns/mnt", pid), &namespace) < 0 ? 0 : namespace.st_ino;
 }
 
 static int check_process(pid_t pid) {
-  if (found || state_of(pid) == 'Z') return 0;
-  if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) found = "the job uses a seccomp filter";
-  else if (status_number(pid, "TracerPid", 10)) found = "the job is being traced by a debugger (ptrace)";
-  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) found = "the job has created its own namespaces";
+  if (obstacle || state_of(pid) == 'Z') return 0;
+  if (getuid() && status_number(pid, "Seccomp", 10) == SECCOMP_FILTER) obstacle = "the job uses a seccomp filter";
+  else if (status_number(pid, "TracerPid", 10)) obstacle = "the job is being traced by a debugger (ptrace)";
+  else if (mount_namespace(pid) && mount_namespace(pid) != mount_namespace(1)) obstacle = "the job has created its own namespaces";
   return 0;
 }
 
 static int is_mpi_launcher(pid_t pid) {
   char name[32];
-  read_about(pid, "comm", name, sizeof name);
+  read_proc_file(pid, "comm", name, sizeof name);
   return starts_with(name, "mpirun") || starts_with(name, "mpiexec") || starts_with(name, "orterun") || starts_with(name, "prterun");
 }
 
@@ -90,20 +90,20 @@ static bool uses_system_v(const char *table, const char *columns) {
   return is_used;
 }
 
-const char *lasting_obstacle(const struct snapshot *snapshot) {
+const char *permanent_obstacle(const struct snapshot *snapshot) {
   if (snapshot->unreadable) return "a process of the job is not dumpable, so it cannot be inspected";
-  found = NULL;
+  obstacle = NULL;
   EACH(descriptor, snapshot->descriptors) {
-    if (!found) found = descriptor_obstacle(descriptor);
+    if (!obstacle) obstacle = descriptor_obstacle(descriptor);
   }
   each_process(check_process);
-  if (!found && has_unmovable_connection(snapshot)) found = NETWORK;
-  if (!found && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) found = SYSTEM_V_MEMORY;
-  const char *channel = found == TERMINAL ? "pseudo-terminals" : found == NETWORK ? "TCP" : found == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
+  if (!obstacle && has_unmovable_connection(snapshot)) obstacle = NETWORK;
+  if (!obstacle && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) obstacle = SYSTEM_V_MEMORY;
+  const char *channel = obstacle == TERMINAL ? "pseudo-terminals" : obstacle == NETWORK ? "TCP" : obstacle == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
   if (channel && each_process(is_mpi_launcher)) return format("the processes of mpirun communicate through %s, which cannot be checkpointed", channel);
-  if (!found && uses_system_v("sem", "%*d %d %*o %d")) found = "the job uses System V semaphores, which cannot leave this node";
-  if (!found && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) found = "the job uses a System V message queue, which cannot leave this node";
-  return found;
+  if (!obstacle && uses_system_v("sem", "%*d %d %*o %d")) obstacle = "the job uses System V semaphores, which cannot leave this node";
+  if (!obstacle && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) obstacle = "the job uses a System V message queue, which cannot leave this node";
+  return obstacle;
 }
 
 /* ---- obstacles that may be gone a moment later ---- */
@@ -122,7 +122,7 @@ static bool has_both_ends(const struct descriptor *fifo) {
 static const char *transient_descriptor_obstacle(const struct descriptor *descriptor) {
   const char *path = descriptor->path;
   if (*path != '/' || starts_with(path, "/memfd:")) return NULL;
-  bool is_private = is_below(path, SHARED);
+  bool is_private = is_below(path, SHM_DIR);
   if (descriptor->holds_lock && !is_private && !descriptor->is_deleted)
     return format("the job holds a lock on %s, which another program could take while the job is not running", path);
   if (S_ISFIFO(descriptor->file.st_mode) && !is_private && !descriptor->is_deleted && !has_both_ends(descriptor))
@@ -136,7 +136,7 @@ static const char *transient_descriptor_obstacle(const struct descriptor *descri
 static const struct mapping *exposed_mapping_at(pid_t pid, uint64_t address) {
   EACH(mapping, job->mappings) {
     if (mapping->pid != pid || address < mapping->from || address >= mapping->to) continue;
-    bool is_copied_before_kill = is_below(mapping->path, SHARED) && !is_below(mapping->path, TRAVELS);
+    bool is_copied_before_kill = is_below(mapping->path, SHM_DIR) && !is_below(mapping->path, PRIVATE_DIR);
     return mapping->is_shared && *mapping->path == '/' && !mapping->is_deleted && !is_copied_before_kill ? mapping : NULL;
   }
   return NULL;
@@ -145,13 +145,13 @@ static const struct mapping *exposed_mapping_at(pid_t pid, uint64_t address) {
 static int check_robust_mutexes(pid_t thread) {
   uint64_t head = 0, entry;
   size_t size;
-  if (found || syscall(SYS_get_robust_list, thread, &head, &size) < 0 || !head) return 0;
+  if (obstacle || syscall(SYS_get_robust_list, thread, &head, &size) < 0 || !head) return 0;
   entry = head;
   /* The lowest bit of a link marks a priority-inheriting mutex. */
   for (int i = 0; i < ROBUST_LIST_LIMIT && read_memory(thread, entry & ~1ul, &entry, sizeof entry) && (entry & ~1ul) != head; i++) {
     const struct mapping *mapping = exposed_mapping_at((pid_t)status_number(thread, "Tgid", 10), entry);
     if (!mapping) continue;
-    found = format("the job holds a robust mutex in %s, which a migration would release", mapping->path);
+    obstacle = format("the job holds a robust mutex in %s, which a migration would release", mapping->path);
     break;
   }
   return 0;
@@ -159,11 +159,11 @@ static int check_robust_mutexes(pid_t thread) {
 
 const char *transient_obstacle(const struct snapshot *snapshot) {
   job = snapshot;
-  found = deleted_files_obstacle(snapshot);
+  obstacle = deleted_files_obstacle(snapshot);
   EACH(descriptor, snapshot->descriptors) {
-    if (!found) found = transient_descriptor_obstacle(descriptor);
+    if (!obstacle) obstacle = transient_descriptor_obstacle(descriptor);
   }
   each_thread(check_robust_mutexes);
   job = NULL;
-  return found;
+  return obstacle;
 }

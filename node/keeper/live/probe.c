@@ -16,88 +16,88 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 10000, ORDERS = 3, ANSWERS = 4, FREE = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
+enum { REPLY_TIMEOUT_MS = 10000, COMMAND_FD = 3, REPLY_FD = 4, FIRST_FREE_FD = 10, XSAVE_LEAF = 13, FXSAVE_BYTES = 512 };
 
-static char said[512];
+static char last_reply[512];
 
 struct trial {
   pid_t pid;
-  int orders, answers;
+  int commands, replies;
 };
 
-static struct trial begin(const struct wish *wish, const char *images) {
-  int orders[2], answers[2];
+static struct trial start_trial(const struct options *options, const char *images) {
+  int commands[2], replies[2];
   struct trial trial = {-1, -1, -1};
-  if (pipe2(orders, O_CLOEXEC) < 0 || pipe2(answers, O_CLOEXEC) < 0) return trial;
-  trial = (struct trial){fork(), orders[1], answers[0]};
+  if (pipe2(commands, O_CLOEXEC) < 0 || pipe2(replies, O_CLOEXEC) < 0) return trial;
+  trial = (struct trial){fork(), commands[1], replies[0]};
   if (trial.pid == 0) {
-    int nothing = open("/dev/null", O_RDWR | O_CLOEXEC), from = fcntl(orders[0], F_DUPFD_CLOEXEC, FREE), to = fcntl(answers[1], F_DUPFD_CLOEXEC, FREE);
-    for (int fd = 0; fd < 3; fd++) dup2(nothing, fd);
-    dup2(from, ORDERS);
-    dup2(to, ANSWERS);
-    execl("/proc/self/exe", "mosd-live", "-c", wish->criu, "-g", wish->guard, images, "sleep", "60", (char *)NULL);
+    int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC), command_fd = fcntl(commands[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD), reply_fd = fcntl(replies[1], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
+    for (int fd = 0; fd < 3; fd++) dup2(null_fd, fd);
+    dup2(command_fd, COMMAND_FD);
+    dup2(reply_fd, REPLY_FD);
+    execl("/proc/self/exe", "mosd-live", "-c", options->criu, "-g", options->guard, images, "sleep", "60", (char *)NULL);
     _exit(127);
   }
-  close(orders[0]);
-  close(answers[1]);
+  close(commands[0]);
+  close(replies[1]);
   return trial;
 }
 
 /* Whether it gives this answer in time; what it says is in `said`. */
-static bool says(const struct trial *trial, const char *answer) {
+static bool expect_reply(const struct trial *trial, const char *expected) {
   size_t size = 0;
-  struct pollfd polled = {trial->answers, POLLIN, 0};
-  memset(said, 0, sizeof said);
-  while (!strchr(said, '\n')) {
-    if (poll(&polled, 1, PATIENCE_MS) <= 0) {
-      snprintf(said, sizeof said, "lost the test migration timed out\n");
+  struct pollfd polled = {trial->replies, POLLIN, 0};
+  memset(last_reply, 0, sizeof last_reply);
+  while (!strchr(last_reply, '\n')) {
+    if (poll(&polled, 1, REPLY_TIMEOUT_MS) <= 0) {
+      snprintf(last_reply, sizeof last_reply, "lost the test migration timed out\n");
       break;
     }
-    ssize_t got = read(trial->answers, said + size, sizeof said - 1 - size);
-    if (got <= 0) break;
-    size += (size_t)got;
+    ssize_t received = read(trial->replies, last_reply + size, sizeof last_reply - 1 - size);
+    if (received <= 0) break;
+    size += (size_t)received;
   }
-  said[strcspn(said, "\n")] = 0;
-  return strcmp(said, answer) == 0;
+  last_reply[strcspn(last_reply, "\n")] = 0;
+  return strcmp(last_reply, expected) == 0;
 }
 
-static void end(const struct trial *trial) {
-  close(trial->orders);
-  close(trial->answers);
+static void stop_trial(const struct trial *trial) {
+  close(trial->commands);
+  close(trial->replies);
   kill(trial->pid, SIGKILL);
   while (waitpid(trial->pid, NULL, 0) < 0 && errno == EINTR) continue;
 }
 
-static int delete_one(const char *path, const struct stat *file, int kind, struct FTW *place) {
-  (void)file, (void)kind, (void)place;
+static int delete_entry(const char *path, const struct stat *file, int kind, struct FTW *position) {
+  (void)file, (void)kind, (void)position;
   return remove(path);
 }
 
 static const char INSTALL_CRIU[] = "install criu, version 4 or later; on Debian 12, run libexec/get-criu of this installation";
 
-static const char *cure(const char *why) {
+static const char *suggest_fix(const char *reason) {
   static const struct {
-    const char *part, *words;
+    const char *pattern, *fix;
   } known[] = {{"no such program", INSTALL_CRIU},
                {"No space left on device", "sysctl -w user.max_user_namespaces=15000"},
                {"user namespace", "sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"},
                {"private /proc", "start the daemon outside the container, or in a container that does not mask parts of /proc"},
                {"CRIU", INSTALL_CRIU}};
   for (size_t i = 0; i < sizeof known / sizeof *known; i++)
-    if (strstr(why, known[i].part)) return known[i].words;
+    if (strstr(reason, known[i].pattern)) return known[i].fix;
   return "";
 }
 
 /* What was seen holds until the machine starts anew, or either program is another one. */
-static const char *note(const struct wish *wish) {
+static const char *result_cache_path(const struct options *options) {
   static char path[128];
-  char found[PATH_MAX];
-  struct stat criu, own, notes;
-  snprintf(path, sizeof path, NOTES_OUTSIDE, getuid());
-  bool is_ours = lstat(path, &notes) == 0 && notes.st_uid == getuid() && !(notes.st_mode & 022);
-  if (!is_ours || find_program(wish->criu, found) || stat(found, &criu) < 0 || stat("/proc/self/exe", &own) < 0) return NULL;
+  char criu_path[PATH_MAX];
+  struct stat criu, self, cache;
+  snprintf(path, sizeof path, HOST_CACHE_DIR, getuid());
+  bool is_ours = lstat(path, &cache) == 0 && cache.st_uid == getuid() && !(cache.st_mode & 022);
+  if (!is_ours || find_program(options->criu, criu_path) || stat(criu_path, &criu) < 0 || stat("/proc/self/exe", &self) < 0) return NULL;
   size_t size = strlen(path);
-  snprintf(path + size, sizeof path - size, "/able-%lld-%lld", (long long)criu.st_mtime, (long long)own.st_mtime);
+  snprintf(path + size, sizeof path - size, "/able-%lld-%lld", (long long)criu.st_mtime, (long long)self.st_mtime);
   return path;
 }
 
@@ -114,9 +114,9 @@ static const char *version_of(const char *criu) {
     _exit(127);
   }
   close(out[1]);
-  FILE *said_there = fdopen(out[0], "r");
-  while (said_there && fgets(line, sizeof line, said_there)) sscanf(line, "Version: %31[0-9.]", version);
-  if (said_there) fclose(said_there);
+  FILE *output = fdopen(out[0], "r");
+  while (output && fgets(line, sizeof line, output)) sscanf(line, "Version: %31[0-9.]", version);
+  if (output) fclose(output);
   while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) continue;
   return version;
 }
@@ -127,23 +127,23 @@ static unsigned xsave_bytes(void) {
   return __get_cpuid_count(XSAVE_LEAF, 0, &eax, &ebx, &ecx, &edx) && ebx ? ebx : FXSAVE_BYTES;
 }
 
-static int able(const char *version) {
+static int report_supported(const char *version) {
   printf("able\t%s\t%u\n", version, xsave_bytes());
   return 0;
 }
 
-int probe(const struct wish *wish) {
-  const char *noted = note(wish);
-  FILE *notes = noted ? fopen(noted, "re") : NULL;
-  if (notes) {
+int probe(const struct options *options) {
+  const char *cache_path = result_cache_path(options);
+  FILE *cache = cache_path ? fopen(cache_path, "re") : NULL;
+  if (cache) {
     char version[32] = "";
-    bool has_version = fscanf(notes, "%31s", version) == 1;
-    fclose(notes);
-    return able(has_version ? version : "");
+    bool has_version = fscanf(cache, "%31s", version) == 1;
+    fclose(cache);
+    return report_supported(has_version ? version : "");
   }
-  char directory[] = "/tmp/mosd-live-XXXXXX", found[PATH_MAX];
-  if (find_program(wish->criu, found)) {
-    printf("unable\tcannot start CRIU: no such program: %s\t%s\n", wish->criu, INSTALL_CRIU);
+  char directory[] = "/tmp/mosd-live-XXXXXX", criu_path[PATH_MAX];
+  if (find_program(options->criu, criu_path)) {
+    printf("unable\tcannot start CRIU: no such program: %s\t%s\n", options->criu, INSTALL_CRIU);
     return 1;
   }
   signal(SIGPIPE, SIG_IGN);
@@ -151,25 +151,25 @@ int probe(const struct wish *wish) {
     printf("unable\tcannot create a directory in /tmp for the test migration\t\n");
     return 1;
   }
-  struct trial trial = begin(wish, directory);
-  bool moved = says(&trial, "up") && write(trial.orders, "save\n", 5) == 5 && says(&trial, "saved");
-  end(&trial);
-  if (moved) {
-    trial = begin(wish, directory);
-    moved = says(&trial, "up");
-    end(&trial);
+  struct trial trial = start_trial(options, directory);
+  bool restored = expect_reply(&trial, "up") && write(trial.commands, "save\n", 5) == 5 && expect_reply(&trial, "saved");
+  stop_trial(&trial);
+  if (restored) {
+    trial = start_trial(options, directory);
+    restored = expect_reply(&trial, "up");
+    stop_trial(&trial);
   }
-  nftw(directory, delete_one, 16, FTW_DEPTH | FTW_PHYS);
-  const char *why = strchr(said, ' ') ? strchr(said, ' ') + 1 : "the test migration failed without an error message";
-  if (!moved) {
-    printf("unable\t%s\t%s\n", why, cure(why));
+  nftw(directory, delete_entry, 16, FTW_DEPTH | FTW_PHYS);
+  const char *reason = strchr(last_reply, ' ') ? strchr(last_reply, ' ') + 1 : "the test migration failed without an error message";
+  if (!restored) {
+    printf("unable\t%s\t%s\n", reason, suggest_fix(reason));
     return 1;
   }
-  const char *version = version_of(wish->criu);
-  notes = (noted = note(wish)) ? fopen(noted, "we") : NULL;
-  if (notes) {
-    fprintf(notes, "%s\n", version);
-    fclose(notes);
+  const char *version = version_of(options->criu);
+  cache = (cache_path = result_cache_path(options)) ? fopen(cache_path, "we") : NULL;
+  if (cache) {
+    fprintf(cache, "%s\n", version);
+    fclose(cache);
   }
-  return able(version);
+  return report_supported(version);
 }

@@ -26,13 +26,13 @@ bool attach(pid_t thread, long options) {
 void detach(pid_t thread) { ptrace(PTRACE_DETACH, thread, 0, 0); }
 
 bool read_memory(pid_t thread, uint64_t address, void *to, size_t size) {
-  struct iovec here = {to, size}, there = {(void *)address, size};
-  return process_vm_readv(thread, &here, 1, &there, 1, 0) == (ssize_t)size;
+  struct iovec local = {to, size}, remote = {(void *)address, size};
+  return process_vm_readv(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
 }
 
 bool write_memory(pid_t thread, uint64_t address, const void *from, size_t size) {
-  struct iovec here = {(void *)from, size}, there = {(void *)address, size};
-  return process_vm_writev(thread, &here, 1, &there, 1, 0) == (ssize_t)size;
+  struct iovec local = {(void *)from, size}, remote = {(void *)address, size};
+  return process_vm_writev(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
 }
 
 static uint64_t find_syscall_instruction(pid_t thread) {

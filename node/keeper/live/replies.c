@@ -10,29 +10,29 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-enum { ANSWERS = 4 };
+enum { REPLY_FD = 4 };
 
-void answer(const char *format, ...) {
+void reply(const char *format, ...) {
   char line[1024];
-  va_list list;
-  va_start(list, format);
-  int size = vsnprintf(line, sizeof line - 1, format, list);
-  va_end(list);
+  va_list arguments;
+  va_start(arguments, format);
+  int size = vsnprintf(line, sizeof line - 1, format, arguments);
+  va_end(arguments);
   if (size >= (int)sizeof line - 1) size = sizeof line - 2;
   for (int i = 0; i < size; i++)
     if (line[i] == '\n') line[i] = ' ';
   line[size++] = '\n';
-  while (write(ANSWERS, line, (size_t)size) < 0 && errno == EINTR) continue;
+  while (write(REPLY_FD, line, (size_t)size) < 0 && errno == EINTR) continue;
 }
 
-void await_answers_taken(void) {
-  struct pollfd unread = {.fd = ANSWERS}; /* tells only that nobody reads any more */
-  int waiting = 0;
-  while (ioctl(ANSWERS, FIONREAD, &waiting) == 0 && waiting > 0 && poll(&unread, 1, 1) <= 0) continue;
+void await_replies_read(void) {
+  struct pollfd hangup = {.fd = REPLY_FD}; /* tells only that nobody reads any more */
+  int unread = 0;
+  while (ioctl(REPLY_FD, FIONREAD, &unread) == 0 && unread > 0 && poll(&hangup, 1, 1) <= 0) continue;
 }
 
-const char *because(const char *what, int error) {
+const char *errno_message(const char *context, int error) {
   static char text[256];
-  snprintf(text, sizeof text, "%s: %s", what, strerror(error));
+  snprintf(text, sizeof text, "%s: %s", context, strerror(error));
   return text;
 }

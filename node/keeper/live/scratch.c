@@ -49,7 +49,7 @@ static void list_recent(const char *parent) {
   if (entries) closedir(entries);
 }
 
-static void consider(const char *start, const char *end) {
+static void check_candidate(const char *start, const char *end) {
   char path[PATH_MAX];
   size_t size = 0;
   while (start + size < end && size < sizeof path - 1 && (unsigned char)start[size] > ' ' && !strchr("\"':;", start[size])) size++;
@@ -64,8 +64,8 @@ static void consider(const char *start, const char *end) {
 
 static void scan_text(const char *text, size_t size) {
   const char *end = text + size;
-  for (const char *at = text; (at = memmem(at, (size_t)(end - at), "/tmp/", 5)); at++)
-    consider(at - text >= 4 && memcmp(at - 4, "/var", 4) == 0 ? at - 4 : at, end);
+  for (const char *cursor = text; (cursor = memmem(cursor, (size_t)(end - cursor), "/tmp/", 5)); cursor++)
+    check_candidate(cursor - text >= 4 && memcmp(cursor - 4, "/var", 4) == 0 ? cursor - 4 : cursor, end);
 }
 
 /* Reads only pages that are in use. Touching the others would add them to the image. */
@@ -89,8 +89,8 @@ static size_t scan_mapping(const struct mapping *mapping, int pagemap) {
 /* A shell builds a name such as /tmp/part.$$ anew for each command, so the path is not in its memory. */
 static bool is_named_after_process(const char *path, const struct snapshot *snapshot) {
   char *rest;
-  for (const char *at = path; (at = strpbrk(at, "0123456789")); at = rest) {
-    long number = strtol(at, &rest, 10);
+  for (const char *cursor = path; (cursor = strpbrk(cursor, "0123456789")); cursor = rest) {
+    long number = strtol(cursor, &rest, 10);
     EACH(mapping, snapshot->mappings) {
       if (mapping->pid == number) return true;
     }
@@ -98,7 +98,7 @@ static bool is_named_after_process(const char *path, const struct snapshot *snap
   return false;
 }
 
-static void forget_found(void) {
+static void clear_found(void) {
   EACH(file, found) free(file->path);
   CLEAR(found);
 }
@@ -108,7 +108,7 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
   directory = working_directory;
   for (size_t i = 0; i < LENGTH(DIRECTORIES); i++) list_recent(DIRECTORIES[i]);
   EACH(entry, recent) {
-    if (is_named_after_process(*entry, snapshot)) consider(*entry, *entry + strlen(*entry));
+    if (is_named_after_process(*entry, snapshot)) check_candidate(*entry, *entry + strlen(*entry));
   }
   size_t scanned = 0;
   EACH(mapping, snapshot->mappings) {
@@ -126,27 +126,27 @@ void scratch_write_notes(FILE *notes, const struct snapshot *snapshot, int64_t j
     write_word(notes, file->path, strlen(file->path));
     fputc('\n', notes);
   }
-  forget_found();
+  clear_found();
   EACH(entry, recent) free(*entry);
   CLEAR(recent);
 }
 
 bool scratch_read_note(char *words) {
   ino_t inode;
-  int path_at = 0;
-  if (sscanf(words, "%lu %n", &inode, &path_at) < 1) return false;
-  decode_word(words + path_at);
-  *APPEND(found) = (struct scratch_file){duplicate(words + path_at), inode};
+  int path_offset = 0;
+  if (sscanf(words, "%lu %n", &inode, &path_offset) < 1) return false;
+  decode_word(words + path_offset);
+  *APPEND(found) = (struct scratch_file){duplicate(words + path_offset), inode};
   return true;
 }
 
 const char *scratch_check(void) {
-  const char *why = NULL;
+  const char *reason = NULL;
   EACH(expected, found) {
     struct stat file;
-    if (!why && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode))
-      why = format("the job may need %s, which was written on its previous host; only files in $TMPDIR migrate with the job", expected->path);
+    if (!reason && (lstat(expected->path, &file) < 0 || file.st_ino != expected->inode))
+      reason = format("the job may need %s, which was written on its previous host; only files in $TMPDIR migrate with the job", expected->path);
   }
-  forget_found();
-  return why;
+  clear_found();
+  return reason;
 }

@@ -12,7 +12,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-static struct snapshot *filling;
+static struct snapshot *current;
 
 static bool strip_deleted(char *path) {
   static const char suffix[] = " (deleted)";
@@ -29,13 +29,13 @@ static void add_descriptor(pid_t pid, int directory, const char *name) {
   ssize_t size = readlinkat(directory, name, path, sizeof path - 1);
   if (size <= 0 || fstatat(directory, name, &file, 0) < 0) return;
   path[size] = 0;
-  read_about(pid, format("fdinfo/%s", name), info, sizeof info);
+  read_proc_file(pid, format("fdinfo/%s", name), info, sizeof info);
   long long position = 0;
   unsigned flags = 0;
   sscanf(info, "pos: %lld flags: %o", &position, &flags);
   const char *in_flight = strstr(info, "\nscm_fds:");
   bool is_deleted = strip_deleted(path);
-  *APPEND(filling->descriptors) = (struct descriptor){
+  *APPEND(current->descriptors) = (struct descriptor){
       .pid = pid,
       .fd = atoi(name),
       .path = duplicate(path),
@@ -52,14 +52,14 @@ static void add_descriptor(pid_t pid, int directory, const char *name) {
 static bool parse_mapping(char *line, struct mapping *mapping) {
   char mode[5];
   unsigned major, minor;
-  int path_at = 0;
+  int path_offset = 0;
   if (sscanf(line, "%lx-%lx %4s %lx %x:%x %lu %n", &mapping->from, &mapping->to, mode, &mapping->offset, &major, &minor, &mapping->inode,
-             &path_at) < 7)
+             &path_offset) < 7)
     return false;
   mapping->protection = (mode[0] == 'r' ? PROT_READ : 0) | (mode[1] == 'w' ? PROT_WRITE : 0) | (mode[2] == 'x' ? PROT_EXEC : 0);
   mapping->is_shared = mode[3] == 's';
   mapping->device = makedev(major, minor);
-  mapping->path = line + path_at;
+  mapping->path = line + path_offset;
   mapping->path[strcspn(mapping->path, "\n")] = 0;
   return true;
 }
@@ -75,7 +75,7 @@ static void add_mappings(pid_t pid) {
     if (!is_detail && parse_mapping(line, &mapping)) {
       mapping.is_deleted = strip_deleted(mapping.path);
       mapping.path = duplicate(mapping.path);
-      last = APPEND(filling->mappings);
+      last = APPEND(current->mappings);
       *last = mapping;
     } else if (last && (starts_with(line, "Anonymous:") || starts_with(line, "Swap:"))) {
       last->has_private_pages |= atol(strchr(line, ':') + 1) > 0;
@@ -92,7 +92,7 @@ static int add_process(pid_t pid) {
   if (state_of(pid) == 'Z') return 0;
   DIR *descriptors = opendir(format("/proc/%d/fd", pid));
   if (!descriptors) {
-    filling->unreadable = pid;
+    current->unreadable = pid;
     return 0;
   }
   for (struct dirent *entry; (entry = readdir(descriptors));)
@@ -104,9 +104,9 @@ static int add_process(pid_t pid) {
 
 void snapshot_take(struct snapshot *snapshot) {
   snapshot_free(snapshot);
-  filling = snapshot;
+  current = snapshot;
   each_process(add_process);
-  filling = NULL;
+  current = NULL;
 }
 
 void snapshot_free(struct snapshot *snapshot) {

@@ -36,32 +36,32 @@
 #include <unistd.h>
 
 enum {
-  ORDERS = 3,
-  ORDER_BYTES = PATH_MAX + 32,
+  COMMAND_FD = 3,
+  COMMAND_LINE_BYTES = PATH_MAX + 32,
   FIRST_FREE_FD = 10,
   FIRST_PID_MIN = 1000,
-  PIDS_PER_TASK = 211, /* a prime, like the two below, so that consecutive tasks never get the same first PID */
-  FIRST_PIDS_FEW = 15013,
-  FIRST_PIDS_MANY = 2000003,
-  INPUT_PATIENCE_MS = 5000,
-  OUTPUT_PATIENCE_MS = 500, /* its home may take nothing now, and meanwhile it stands still */
+  PID_STRIDE = 211, /* a prime, like the two below, so that consecutive tasks never get the same first PID */
+  PID_RANGE_SMALL = 15013,
+  PID_RANGE_LARGE = 2000003,
+  INPUT_TIMEOUT_MS = 5000,
+  OUTPUT_TIMEOUT_MS = 500, /* its home may take nothing now, and meanwhile it stands still */
 };
 
-static const struct wish *wish;
-static int outer;
-static int orders = ORDERS; /* -1: none will come */
+static const struct options *options;
+static int outer_fd;
+static int command_fd = COMMAND_FD; /* -1: none will come */
 static int streams[3];
 static char stream_names[3][64];
-static pid_t root; /* of what is dumped: the guard */
+static pid_t guard_pid; /* of what is dumped: the guard */
 static int64_t started_ns;
 
-static void tell_end(int status) {
-  struct word word = {HAS_ENDED, status};
-  while (send(outer, &word, sizeof word, MSG_NOSIGNAL) < 0 && errno == EINTR) continue;
+static void report_exit(int status) {
+  struct message message = {JOB_EXITED, status};
+  while (send(outer_fd, &message, sizeof message, MSG_NOSIGNAL) < 0 && errno == EINTR) continue;
 }
 
-static _Noreturn void end_with(int exit_code) {
-  tell_end(exit_code << 8);
+static _Noreturn void report_and_exit(int exit_code) {
+  report_exit(exit_code << 8);
   _exit(0);
 }
 
@@ -79,52 +79,52 @@ static bool bind_directory(const char *from, const char *to) {
 }
 
 /* What was opened outside of these mounts can't be put into an image: a pipe can, which is in none. */
-static bool open_again(int stream) {
-  char held[32], path[PATH_MAX];
-  snprintf(held, sizeof held, "/proc/self/fd/%d", streams[stream]);
-  ssize_t size = readlink(held, path, sizeof path - 1);
+static bool reopen_stream(int stream) {
+  char fd_path[32], path[PATH_MAX];
+  snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", streams[stream]);
+  ssize_t size = readlink(fd_path, path, sizeof path - 1);
   path[size > 0 ? size : 0] = 0;
   if (*path != '/') return true;
-  int flags = fcntl(streams[stream], F_GETFL), again = open(stream == 0 && wish->input_file ? INPUT : path, (flags & (O_ACCMODE | O_APPEND)) | O_CLOEXEC | O_NOCTTY);
-  if (again < 0) return false;
-  lseek(again, lseek(streams[stream], 0, SEEK_CUR), SEEK_SET);
-  dup3(again, streams[stream], O_CLOEXEC);
-  close(again);
+  int flags = fcntl(streams[stream], F_GETFL), reopened = open(stream == 0 && options->input_file ? STDIN_PATH : path, (flags & (O_ACCMODE | O_APPEND)) | O_CLOEXEC | O_NOCTTY);
+  if (reopened < 0) return false;
+  lseek(reopened, lseek(streams[stream], 0, SEEK_CUR), SEEK_SET);
+  dup3(reopened, streams[stream], O_CLOEXEC);
+  close(reopened);
   return true;
 }
 
 /* CRIU keeps there what it has learnt of the kernel, which takes it longer than a dump; it wants a directory in memory. */
-static int open_notes(void) {
+static int open_criu_cache(void) {
   char path[64];
-  struct stat found;
-  snprintf(path, sizeof path, NOTES_OUTSIDE, getuid());
+  struct stat info;
+  snprintf(path, sizeof path, HOST_CACHE_DIR, getuid());
   mkdir(path, 0700);
-  int notes = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-  if (notes < 0 || (fstat(notes, &found) == 0 && found.st_uid == getuid() && !(found.st_mode & 022))) return notes;
-  close(notes); /* somebody else's */
+  int cache = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  if (cache < 0 || (fstat(cache, &info) == 0 && info.st_uid == getuid() && !(info.st_mode & 022))) return cache;
+  close(cache); /* somebody else's */
   return -1;
 }
 
 /* Returns what failed, or NULL. */
-static const char *furnish(void) {
+static const char *setup_mounts(void) {
   /* As a slave, the job sees what the machine mounts later. Automounts depend on that. */
-  if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return because("cannot mount in a user namespace", errno);
+  if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return errno_message("cannot mount in a user namespace", errno);
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0) return "cannot mount a private /proc for the job";
   /* The machine's terminals have a group that is not known here. Without any a program can run all the same. */
   if (mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0) bind_file("/dev/pts/ptmx", "/dev/ptmx");
   /* Bound before they are covered: they may lie in what is covered. */
-  int notes = open_notes();
-  if (mount("tmpfs", SHARED, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "cannot mount a private " SHARED " for the job";
-  if (mkdir(OWN, 0700) < 0) return "cannot create " OWN;
-  char held[64];
-  snprintf(held, sizeof held, "/proc/self/fd/%d", notes);
-  if (notes >= 0) bind_directory(held, NOTES);
-  if (notes >= 0) close(notes);
-  if (wish->travels) mkdir(wish->travels, 0700);
-  if (wish->travels && !bind_directory(wish->travels, TRAVELS)) return format("cannot bind-mount the job's directory %s", wish->travels);
-  if (wish->input_file && !bind_file(wish->input_file, INPUT)) return format("cannot bind-mount the job's stdin file %s", wish->input_file);
+  int cache = open_criu_cache();
+  if (mount("tmpfs", SHM_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "cannot mount a private " SHM_DIR " for the job";
+  if (mkdir(INTERNAL_DIR, 0700) < 0) return "cannot create " INTERNAL_DIR;
+  char fd_path[64];
+  snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", cache);
+  if (cache >= 0) bind_directory(fd_path, CRIU_CACHE_DIR);
+  if (cache >= 0) close(cache);
+  if (options->private_dir) mkdir(options->private_dir, 0700);
+  if (options->private_dir && !bind_directory(options->private_dir, PRIVATE_DIR)) return format("cannot bind-mount the job's directory %s", options->private_dir);
+  if (options->input_file && !bind_file(options->input_file, STDIN_PATH)) return format("cannot bind-mount the job's stdin file %s", options->input_file);
   for (int i = 0; i < 3; i++)
-    if (!open_again(i)) return "cannot reopen the job's stdin, stdout or stderr";
+    if (!reopen_stream(i)) return "cannot reopen the job's stdin, stdout or stderr";
   return NULL;
 }
 
@@ -137,19 +137,19 @@ static const char *set_last_pid(pid_t pid) { return write_text("/proc/sys/kernel
 static pid_t first_pid(void) {
   const char *id = getenv("MOSEY_JOB"), *task = getenv("MOSEY_TASK"), *number = id ? strrchr(id, '.') : NULL;
   uint64_t base = number ? 0 : (uint64_t)now_ns(CLOCK_REALTIME);
-  for (const char *at = id; number && at < (task ? number + strlen(number) : number); at++) base = (base ^ (unsigned char)*at) * 0x100000001b3u;
+  for (const char *cursor = id; number && cursor < (task ? number + strlen(number) : number); cursor++) base = (base ^ (unsigned char)*cursor) * 0x100000001b3u;
   uint64_t index = task ? strtoull(task, NULL, 10) : number ? strtoull(number + 1, NULL, 10) : 0;
   int pid_max = 0;
   FILE *limit = fopen("/proc/sys/kernel/pid_max", "re");
   if (limit && fscanf(limit, "%d", &pid_max) != 1) pid_max = 0;
   if (limit) fclose(limit);
-  uint64_t range = pid_max > 2 * FIRST_PIDS_MANY ? FIRST_PIDS_MANY : FIRST_PIDS_FEW;
-  return FIRST_PID_MIN + (pid_t)((base % range + index % range * PIDS_PER_TASK) % range);
+  uint64_t range = pid_max > 2 * PID_RANGE_LARGE ? PID_RANGE_LARGE : PID_RANGE_SMALL;
+  return FIRST_PID_MIN + (pid_t)((base % range + index % range * PID_STRIDE) % range);
 }
 
 /* ---- starting it ---- */
 
-static int is_program(const char *path) {
+static int check_program(const char *path) {
   struct stat file;
   if (stat(path, &file) < 0) return errno;
   return S_ISREG(file.st_mode) && access(path, X_OK) == 0 ? 0 : EACCES;
@@ -158,82 +158,82 @@ static int is_program(const char *path) {
 int find_program(const char *name, char *path) {
   if (strchr(name, '/')) {
     snprintf(path, PATH_MAX, "%s", name);
-    return is_program(path);
+    return check_program(path);
   }
   int error = ENOENT;
-  const char *element = getenv("PATH");
-  if (!element) element = "/usr/local/bin:/usr/bin:/bin";
+  const char *path_entry = getenv("PATH");
+  if (!path_entry) path_entry = "/usr/local/bin:/usr/bin:/bin";
   while (*name) {
-    size_t size = strcspn(element, ":");
-    snprintf(path, PATH_MAX, "%.*s%s%s", (int)size, element, size ? "/" : "", name);
-    int found = is_program(path);
-    if (found == 0) return 0;
-    if (found == EACCES) error = EACCES;
-    if (!element[size]) break;
-    element += size + 1;
+    size_t size = strcspn(path_entry, ":");
+    snprintf(path, PATH_MAX, "%.*s%s%s", (int)size, path_entry, size ? "/" : "", name);
+    int result = check_program(path);
+    if (result == 0) return 0;
+    if (result == EACCES) error = EACCES;
+    if (!path_entry[size]) break;
+    path_entry += size + 1;
   }
   return error;
 }
 
 /* What lies in the directory that travels is called there as it is everywhere. */
-static char *name_inside(char *path) {
-  size_t size = wish->travels ? strlen(wish->travels) : 0;
+static char *translate_path(char *path) {
+  size_t size = options->private_dir ? strlen(options->private_dir) : 0;
   char *name = NULL;
-  bool is_there = size && strncmp(path, wish->travels, size) == 0 && (!path[size] || path[size] == '/');
-  return is_there && asprintf(&name, "%s%s", TRAVELS, path + size) > 0 ? name : path;
+  bool is_private = size && strncmp(path, options->private_dir, size) == 0 && (!path[size] || path[size] == '/');
+  return is_private && asprintf(&name, "%s%s", PRIVATE_DIR, path + size) > 0 ? name : path;
 }
 
-static void settle(void) {
-  char *directory = name_inside(wish->directory);
-  if (directory != wish->directory && chdir(directory) == 0) setenv("PWD", directory, 1);
-  if (access(TRAVELS "/tmp", X_OK) == 0) setenv("TMPDIR", TRAVELS "/tmp", 1);
+static void use_private_dir(void) {
+  char *directory = translate_path(options->directory);
+  if (directory != options->directory && chdir(directory) == 0) setenv("PWD", directory, 1);
+  if (access(PRIVATE_DIR "/tmp", X_OK) == 0) setenv("TMPDIR", PRIVATE_DIR "/tmp", 1);
 }
 
 /* Returns when the program is there, for one that has not called exec yet can't be moved; 0 or an errno. */
-static int begin(void) {
+static int start_job(void) {
   char file[PATH_MAX], number[16];
-  int gate[2], count = 0;
-  if (!copy_file(wish->guard, GUARD)) return EIO;
-  settle();
-  for (; wish->words[count]; count++) wish->words[count] = name_inside(wish->words[count]);
-  int error = find_program(wish->words[0], file);
+  int error_pipe[2], count = 0;
+  if (!copy_file(options->guard, GUARD_PATH)) return EIO;
+  use_private_dir();
+  for (; options->argv[count]; count++) options->argv[count] = translate_path(options->argv[count]);
+  int error = find_program(options->argv[0], file);
   if (error) return error;
-  if (pipe(gate) < 0) return errno;
-  fcntl(gate[0], F_SETFD, FD_CLOEXEC);
-  snprintf(number, sizeof number, "%d", gate[1]);
-  char **words = calloc((size_t)count + 4, sizeof *words);
-  words[0] = (char *)GUARD, words[1] = number, words[2] = file;
-  memcpy(words + 3, wish->words, (size_t)count * sizeof *words);
-  root = fork();
-  if (root == 0) {
+  if (pipe(error_pipe) < 0) return errno;
+  fcntl(error_pipe[0], F_SETFD, FD_CLOEXEC);
+  snprintf(number, sizeof number, "%d", error_pipe[1]);
+  char **argv = calloc((size_t)count + 4, sizeof *argv);
+  argv[0] = (char *)GUARD_PATH, argv[1] = number, argv[2] = file;
+  memcpy(argv + 3, options->argv, (size_t)count * sizeof *argv);
+  guard_pid = fork();
+  if (guard_pid == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     setsid(); /* CRIU asks it of whom it dumps */
     for (int fd = 0; fd < 3; fd++) dup2(streams[fd], fd);
     unsetenv("MOSEY_FENCE"); /* whose it is says the outer process: this one may go to another node's */
-    execv(GUARD, words);
+    execv(GUARD_PATH, argv);
     error = errno;
-    if (write(gate[1], &error, sizeof error) < 0) _exit(126);
+    if (write(error_pipe[1], &error, sizeof error) < 0) _exit(126);
     _exit(127);
   }
-  close(gate[1]);
-  free(words);
+  close(error_pipe[1]);
+  free(argv);
   error = 0;
-  while (read(gate[0], &error, sizeof error) < 0 && errno == EINTR) continue;
-  close(gate[0]);
-  return root < 0 ? EAGAIN : error;
+  while (read(error_pipe[0], &error, sizeof error) < 0 && errno == EINTR) continue;
+  close(error_pipe[0]);
+  return guard_pid < 0 ? EAGAIN : error;
 }
 
-static const char *bring_back(struct image *image) {
+static const char *restore_job(struct image *image) {
   int inherited[3];
   for (int i = 0; i < 3; i++) inherited[i] = fcntl(streams[i], F_DUPFD, FIRST_FREE_FD);
-  const char *why = image_restore(wish, image, inherited, &root);
+  const char *reason = image_restore(options, image, inherited, &guard_pid);
   for (int i = 0; i < 3; i++) close(inherited[i]);
-  if (!why && !put_input_back(wish->source, streams[0])) why = "cannot restore the job's unread stdin";
+  if (!reason && !restore_unread_input(options->source, streams[0])) reason = "cannot restore the job's unread stdin";
   /* CRIU has run with the lowest PIDs, which the job never has: after a wrap-around the kernel starts at 300. */
-  if (!why) why = set_last_pid(image->last_pid);
-  if (!why) why = locks_adopt(wish, &image->is_stale);
-  if (why) return why;
-  image_delete(wish);
+  if (!reason) reason = set_last_pid(image->last_pid);
+  if (!reason) reason = locks_adopt(options, &image->is_stale);
+  if (reason) return reason;
+  image_delete(options);
   resume_all(&image->stopped);
   return NULL;
 }
@@ -241,123 +241,123 @@ static const char *bring_back(struct image *image) {
 /* ---- orders ---- */
 
 /* The next order; false when there is none in time. */
-static bool next_order(char order[ORDER_BYTES], int patience_ms) {
-  static char text[2 * ORDER_BYTES];
-  static size_t held;
+static bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms) {
+  static char text[2 * COMMAND_LINE_BYTES];
+  static size_t buffered;
   while (true) {
-    char *end = memchr(text, '\n', held);
+    char *end = memchr(text, '\n', buffered);
     if (end) {
       *end = 0;
-      snprintf(order, ORDER_BYTES, "%.*s", ORDER_BYTES - 1, text);
-      held -= (size_t)(end + 1 - text);
-      memmove(text, end + 1, held);
+      snprintf(command, COMMAND_LINE_BYTES, "%.*s", COMMAND_LINE_BYTES - 1, text);
+      buffered -= (size_t)(end + 1 - text);
+      memmove(text, end + 1, buffered);
       return true;
     }
-    struct pollfd polled = {orders, POLLIN, 0};
-    if (poll(&polled, 1, patience_ms) <= 0) return false;
-    ssize_t got = read(orders, text + held, sizeof text - held);
-    if (got <= 0) {
-      orders = -1; /* nobody will ask it for anything any more */
+    struct pollfd polled = {command_fd, POLLIN, 0};
+    if (poll(&polled, 1, timeout_ms) <= 0) return false;
+    ssize_t received = read(command_fd, text + buffered, sizeof text - buffered);
+    if (received <= 0) {
+      command_fd = -1; /* nobody will ask it for anything any more */
       return false;
     }
-    held += (size_t)got;
+    buffered += (size_t)received;
   }
 }
 
 /* What was sent to it lies in its pipe, all of it. */
-static bool has_all_input(void) {
-  char order[ORDER_BYTES];
+static bool await_input_flushed(void) {
+  char command[COMMAND_LINE_BYTES];
   if (!*stream_names[0]) return true;
   fcntl(streams[0], F_SETPIPE_SZ, PIPE_BYTES);
-  answer("input");
-  return next_order(order, INPUT_PATIENCE_MS) && strcmp(order, "all") == 0;
+  reply("input");
+  return next_command(command, INPUT_TIMEOUT_MS) && strcmp(command, "all") == 0;
 }
 
 /* Only in a pipe does anything wait: of a file the kernel would tell what others have added. */
-static int bytes_waiting(int stream) {
-  int waiting = 0;
-  if (*stream_names[stream]) ioctl(streams[stream], FIONREAD, &waiting);
-  return waiting;
+static int unread_bytes(int stream) {
+  int unread = 0;
+  if (*stream_names[stream]) ioctl(streams[stream], FIONREAD, &unread);
+  return unread;
 }
 
 /* What it has written has been taken: then it is known what belongs to the image. */
-static bool is_output_taken(void) {
-  for (int waited = 0; waited < OUTPUT_PATIENCE_MS; waited++) {
-    if (bytes_waiting(1) + bytes_waiting(2) == 0) return true;
+static bool await_output_drained(void) {
+  for (int waited = 0; waited < OUTPUT_TIMEOUT_MS; waited++) {
+    if (unread_bytes(1) + unread_bytes(2) == 0) return true;
     usleep(1000);
   }
   return false;
 }
 
-static void end_all(void) {
+static void kill_all(void) {
   kill(-1, SIGKILL);
   while (waitpid(-1, NULL, 0) > 0 || errno == EINTR) continue;
 }
 
-static void image_of(struct image_request request) {
+static void checkpoint_job(struct image_request request) {
   struct image image = {.started_ns = started_ns};
   struct snapshot snapshot = {0};
   memcpy(image.streams, stream_names, sizeof stream_names);
-  const char *why = prepare_checkpoint(wish, request.carries_locks, &image.stopped, &snapshot);
-  if (!why && !request.ends && !is_output_taken()) why = "the home node is not accepting the job's output right now";
-  if (!why && !has_all_input()) why = "the job's stdin is still being transferred";
-  if (!why) why = image_write(wish, root, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
+  const char *reason = prepare_checkpoint(options, request.includes_locks, &image.stopped, &snapshot);
+  if (!reason && !request.kills_job && !await_output_drained()) reason = "the home node is not accepting the job's output right now";
+  if (!reason && !await_input_flushed()) reason = "the job's stdin is still being transferred";
+  if (!reason) reason = image_write(options, guard_pid, &image, &snapshot, request, *stream_names[0] ? streams[0] : -1);
   snapshot_free(&snapshot);
-  if (!why && request.ends) {
-    end_all();
-    why = image_take_directory(wish);
-    answer(why ? "lost %s" : "saved", why);
-    end_with(why ? STATUS_FAILED : STATUS_SAVED);
+  if (!reason && request.kills_job) {
+    kill_all();
+    reason = image_move_private_dir(options);
+    reply(reason ? "lost %s" : "saved", reason);
+    report_and_exit(reason ? STATUS_FAILED : STATUS_SAVED);
   }
-  if (why) {
-    answer("unable %s", why);
-    if (request.carries_locks) mount_command(wish->export, "stay");
+  if (reason) {
+    reply("unable %s", reason);
+    if (request.includes_locks) mount_command(options->export, "stay");
   } else {
     /* The daemon counts all output before this answer as part of the image, so none may overtake it. */
-    answer("kept");
-    await_answers_taken();
+    reply("kept");
+    await_replies_read();
   }
   resume_all(&image.stopped);
 }
 
-static void obey(void) {
-  static bool carries_libraries, carries_locks;
-  char order[ORDER_BYTES];
-  while (next_order(order, 0)) {
-    bool saves = strncmp(order, "save", 4) == 0;
-    if (strcmp(order, "carry") == 0) carries_libraries = true;
-    if (strcmp(order, "locks") == 0) carries_locks = wish->export;
-    if (!saves && strcmp(order, "keep") != 0) continue;
-    image_of((struct image_request){saves, carries_libraries, saves && carries_locks, saves && order[4] == ' ' ? order + 5 : NULL});
-    carries_libraries = carries_locks = false;
+static void handle_commands(void) {
+  static bool includes_libraries, includes_locks;
+  char command[COMMAND_LINE_BYTES];
+  while (next_command(command, 0)) {
+    bool saves = strncmp(command, "save", 4) == 0;
+    if (strcmp(command, "carry") == 0) includes_libraries = true;
+    if (strcmp(command, "locks") == 0) includes_locks = options->export;
+    if (!saves && strcmp(command, "keep") != 0) continue;
+    checkpoint_job((struct image_request){saves, includes_libraries, saves && includes_locks, saves && command[4] == ' ' ? command + 5 : NULL});
+    includes_libraries = includes_locks = false;
   }
 }
 
 /* The guard's first child, which leads a session of its own; 0 when it has ended. */
-static pid_t program(void) {
+static pid_t program_pid(void) {
   char path[64];
   int pid = 0;
-  snprintf(path, sizeof path, "/proc/%d/task/%d/children", root, root);
+  snprintf(path, sizeof path, "/proc/%d/task/%d/children", guard_pid, guard_pid);
   FILE *file = fopen(path, "re");
   if (file && fscanf(file, "%d", &pid) != 1) pid = 0;
   if (file) fclose(file);
   return pid;
 }
 
-static void pass_on_signal(void) {
-  struct word word;
-  ssize_t size = recv(outer, &word, sizeof word, MSG_DONTWAIT);
+static void forward_signal(void) {
+  struct message message;
+  ssize_t size = recv(outer_fd, &message, sizeof message, MSG_DONTWAIT);
   if (size == 0) _exit(0);
-  if (size != sizeof word || word.what != SIGNAL_IT) return;
-  pid_t pid = program();
-  if (pid > 1 && kill(-pid, word.value) < 0) kill(pid, word.value);
+  if (size != sizeof message || message.type != FORWARD_SIGNAL) return;
+  pid_t pid = program_pid();
+  if (pid > 1 && kill(-pid, message.value) < 0) kill(pid, message.value);
 }
 
 /* Within its session alone its nice value counts; against the daemon that of the session does. */
-static void lower_session(void) {
+static void set_autogroup_nice(void) {
   char path[64], value[16];
   int nice = getpriority(PRIO_PROCESS, 0);
-  snprintf(path, sizeof path, "/proc/%d/autogroup", program());
+  snprintf(path, sizeof path, "/proc/%d/autogroup", program_pid());
   snprintf(value, sizeof value, "%d", nice);
   if (nice > 0) write_text(path, value);
 }
@@ -366,15 +366,15 @@ static void reap(void) {
   int status;
   pid_t pid;
   while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-    if (pid == root) {
-      tell_end(status);
+    if (pid == guard_pid) {
+      report_exit(status);
       _exit(0);
     }
 }
 
-_Noreturn void inside(const struct wish *given, int to_outer) {
-  wish = given;
-  outer = to_outer;
+_Noreturn void supervisor_run(const struct options *job_options, int socket_fd) {
+  options = job_options;
+  outer_fd = socket_fd;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   setsid(); /* what is sent to the outer one's group comes by way of it */
   for (int i = 0; i < 3; i++) {
@@ -385,25 +385,25 @@ _Noreturn void inside(const struct wish *given, int to_outer) {
     if (size < 0 || strncmp(stream_names[i], "pipe:", 5) != 0) *stream_names[i] = 0;
   }
   struct image image = {.started_ns = now_ns(CLOCK_REALTIME_COARSE)};
-  bool goes_on = image_exists(wish->source);
-  const char *why = goes_on ? image_read(wish->source, &image) : NULL;
+  bool is_restore = image_exists(options->source);
+  const char *reason = is_restore ? image_read(options->source, &image) : NULL;
   started_ns = image.started_ns;
-  if (!why && goes_on && wish->travels) {
+  if (!reason && is_restore && options->private_dir) {
     char job[PATH_MAX];
-    snprintf(job, sizeof job, "%s/job", wish->source);
-    if (access(job, F_OK) == 0 && (delete_all(wish->travels, wish), rename(job, wish->travels)) < 0) why = because("cannot move the job's directory out of the checkpoint", errno);
+    snprintf(job, sizeof job, "%s/job", options->source);
+    if (access(job, F_OK) == 0 && (delete_tree(options->private_dir, options), rename(job, options->private_dir)) < 0) reason = errno_message("cannot move the job's directory out of the checkpoint", errno);
   }
-  if (!why) why = furnish();
-  if (!why) why = clocks_restore(&image);
-  if (!why && !goes_on) why = set_last_pid(first_pid());
+  if (!reason) reason = setup_mounts();
+  if (!reason) reason = clocks_restore(&image);
+  if (!reason && !is_restore) reason = set_last_pid(first_pid());
   int error = 0;
-  if (!why && goes_on) why = bring_back(&image);
-  if (!why && !goes_on) error = begin();
-  if (error) answer("refused %d", error);
-  if (why) answer(image.is_stale ? "stale %s" : "lost %s", why);
-  if (error || why) end_with(STATUS_FAILED);
-  answer("up");
-  lower_session();
+  if (!reason && is_restore) reason = restore_job(&image);
+  if (!reason && !is_restore) error = start_job();
+  if (error) reply("refused %d", error);
+  if (reason) reply(image.is_stale ? "stale %s" : "lost %s", reason);
+  if (error || reason) report_and_exit(STATUS_FAILED);
+  reply("up");
+  set_autogroup_nice();
   for (int i = 0; i < 3; i++) close(i);
 
   sigset_t children;
@@ -412,11 +412,11 @@ _Noreturn void inside(const struct wish *given, int to_outer) {
   int signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
   while (true) {
     reap();
-    struct pollfd polled[3] = {{signals, POLLIN, 0}, {outer, POLLIN, 0}, {orders, POLLIN, 0}};
+    struct pollfd polled[3] = {{signals, POLLIN, 0}, {outer_fd, POLLIN, 0}, {command_fd, POLLIN, 0}};
     poll(polled, 3, -1);
-    struct signalfd_siginfo told;
-    while (read(signals, &told, sizeof told) > 0) continue;
-    if (polled[1].revents) pass_on_signal();
-    if (polled[2].revents) obey();
+    struct signalfd_siginfo info;
+    while (read(signals, &info, sizeof info) > 0) continue;
+    if (polled[1].revents) forward_signal();
+    if (polled[2].revents) handle_commands();
   }
 }

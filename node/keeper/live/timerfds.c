@@ -31,15 +31,15 @@ void timerfds_prepare(const struct snapshot *snapshot) {
 
 static struct timespec time_after(const char *text, const char *label) {
   struct timespec time = {0};
-  const char *at = strstr(text, label);
-  if (at) sscanf(at + strlen(label), " (%ld, %ld)", &time.tv_sec, &time.tv_nsec);
+  const char *cursor = strstr(text, label);
+  if (cursor) sscanf(cursor + strlen(label), " (%ld, %ld)", &time.tv_sec, &time.tv_nsec);
   return time;
 }
 
 /* A timer may have expired once more before CRIU read it. */
 static void rearm(pid_t pid, const char *fd) {
   char info[1024];
-  read_about(pid, format("fdinfo/%s", fd), info, sizeof info);
+  read_proc_file(pid, format("fdinfo/%s", fd), info, sizeof info);
   const char *count = strstr(info, "ticks:");
   uint64_t ticks = count ? strtoull(count + strlen("ticks:"), NULL, 10) : 0;
   struct timespec period = time_after(info, "it_interval:");

@@ -63,13 +63,13 @@ static const char *earlier_name(struct walk *walk, ino_t inode, const char *name
 static void write_extended_attributes(const struct walk *walk, const char *name) {
   static char names[XATTR_BYTES_MAX], value[XATTR_BYTES_MAX];
   ssize_t size = llistxattr(walk->path, names, sizeof names);
-  for (const char *each = names; size > 0 && each < names + size; each += strlen(each) + 1) {
+  for (const char *attribute = names; size > 0 && attribute < names + size; attribute += strlen(attribute) + 1) {
     /* Security labels belong to the machine. */
-    ssize_t value_size = starts_with(each, "security.") ? -1 : lgetxattr(walk->path, each, value, sizeof value);
+    ssize_t value_size = starts_with(attribute, "security.") ? -1 : lgetxattr(walk->path, attribute, value, sizeof value);
     if (value_size < 0) continue;
     fputs("x 0 0 0", walk->manifest);
     write_word(walk->manifest, name, strlen(name));
-    write_word(walk->manifest, each, strlen(each));
+    write_word(walk->manifest, attribute, strlen(attribute));
     write_word(walk->manifest, value, (size_t)value_size);
     fputc('\n', walk->manifest);
   }
@@ -85,7 +85,7 @@ static bool list_children(struct walk *walk) {
     if (strcmp(child->d_name, ".") == 0 || strcmp(child->d_name, "..") == 0) continue;
     errno = ENAMETOOLONG;
     is_listed = snprintf(walk->path + size, sizeof walk->path - size, "/%s", child->d_name) < (int)(sizeof walk->path - size);
-    if (is_listed && !(walk->skips_mounts && (strcmp(walk->path, OWN) == 0 || strcmp(walk->path, TRAVELS) == 0))) is_listed = list_entry(walk);
+    if (is_listed && !(walk->skips_mounts && (strcmp(walk->path, INTERNAL_DIR) == 0 || strcmp(walk->path, PRIVATE_DIR) == 0))) is_listed = list_entry(walk);
     if (is_listed) walk->path[size] = 0;
   }
   if (directory) closedir(directory);
@@ -114,13 +114,13 @@ static bool list_entry(struct walk *walk) {
 }
 
 const char *tree_write_manifest(const char *root, const char *manifest) {
-  struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root), .skips_mounts = strcmp(root, SHARED) == 0};
-  if (!walk.manifest) return because("cannot write the checkpoint", errno);
+  struct walk walk = {.manifest = fopen(manifest, "we"), .root_size = strlen(root), .skips_mounts = strcmp(root, SHM_DIR) == 0};
+  if (!walk.manifest) return errno_message("cannot write the checkpoint", errno);
   snprintf(walk.path, sizeof walk.path, "%s", root);
-  const char *why = list_entry(&walk) ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
-  if ((ferror(walk.manifest) | fclose(walk.manifest)) && !why) why = because("cannot write the checkpoint", errno);
+  const char *reason = list_entry(&walk) ? NULL : format("cannot read %s: %s", walk.path, strerror(errno));
+  if ((ferror(walk.manifest) | fclose(walk.manifest)) && !reason) reason = errno_message("cannot write the checkpoint", errno);
   tdestroy(walk.links, free);
-  return why;
+  return reason;
 }
 
 static struct timespec parse_time(const char *word) {
@@ -141,7 +141,7 @@ static bool parse_entry(char *line, struct tree_entry *entry) {
 }
 
 /* Applies an action to each entry, and returns the path of the first for which it fails. A missing manifest is empty. */
-static const char *each_entry(const char *root, const char *manifest, bool (*act)(const char *root, const char *path, const struct tree_entry *)) {
+static const char *each_entry(const char *root, const char *manifest, bool (*action)(const char *root, const char *path, const struct tree_entry *)) {
   char *line = NULL, *base = duplicate(root);
   size_t capacity = 0;
   const char *failed = NULL;
@@ -149,7 +149,7 @@ static const char *each_entry(const char *root, const char *manifest, bool (*act
   while (file && !failed && getline(&line, &capacity, file) > 0) {
     struct tree_entry entry;
     if (!parse_entry(line, &entry)) failed = "the list of files is damaged";
-    else if (!act(base, format("%s/%s", base, entry.path), &entry)) failed = format("%s: %s", entry.path, strerror(errno));
+    else if (!action(base, format("%s/%s", base, entry.path), &entry)) failed = format("%s: %s", entry.path, strerror(errno));
   }
   if (file) fclose(file);
   free(line);

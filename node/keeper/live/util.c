@@ -73,12 +73,12 @@ void write_word(FILE *file, const char *bytes, size_t size) {
 
 size_t decode_word(char *word) {
   size_t size = 0;
-  for (char *at = word; *at; at++) {
-    if (*at != '%') {
-      word[size++] = *at;
-    } else if (at[1] && at[2]) {
-      word[size++] = (char)strtol((char[]){at[1], at[2], 0}, NULL, 16);
-      at += 2;
+  for (char *cursor = word; *cursor; cursor++) {
+    if (*cursor != '%') {
+      word[size++] = *cursor;
+    } else if (cursor[1] && cursor[2]) {
+      word[size++] = (char)strtol((char[]){cursor[1], cursor[2], 0}, NULL, 16);
+      cursor += 2;
     }
   }
   word[size] = 0;

@@ -30,7 +30,7 @@ enum { ERESTARTSYS = 512, ERESTARTNOHAND = 514, ERESTART_RESTARTBLOCK = 516 };
 enum { SYSCALL_INSTRUCTION_BYTES = 2, TIMEOUTS_BYTES = 16 * PAGE, CLOCK_IDS_MAX = 16 };
 
 /* Holds the shortened timeouts of a process. The file's name is how later checkpoints find the mapping again. */
-#define TIMEOUTS NAMED "/timeouts"
+#define TIMEOUTS REPLACEMENTS_DIR "/timeouts"
 #define REGISTER(name) offsetof(struct user_regs_struct, name)
 
 /* The calls whose relative timeout the kernel does not update in place. */
@@ -90,7 +90,7 @@ static const char *value_of(const char *text, const char *name) {
 
 static bool read_scheduler_state(pid_t thread, int64_t *last_ran_ns, long *switches) {
   char text[4096];
-  read_about(thread, "sched", text, sizeof text);
+  read_proc_file(thread, "sched", text, sizeof text);
   const char *start = value_of(text, "\nse.exec_start"), *count = value_of(text, "\nnr_voluntary_switches");
   long long millis, rest;
   if (!start || !count || sscanf(start, "%lld.%lld", &millis, &rest) != 2) return false;
@@ -101,16 +101,16 @@ static bool read_scheduler_state(pid_t thread, int64_t *last_ran_ns, long *switc
 
 static int last_cpu(pid_t thread) {
   char text[1024];
-  read_about(thread, "stat", text, sizeof text);
+  read_proc_file(thread, "stat", text, sizeof text);
   const char *field = strrchr(text, ')');
   for (int number = 2; field && number < 39; number++) field = strchr(field + 1, ' ');
   return field ? atoi(field) : -1;
 }
 
 /* After an earlier stop signal, the kernel continues a wait in restart_syscall, which hides the original call. */
-static long call_behind_restart(pid_t thread, uint64_t first_argument) {
+static long restarted_call(pid_t thread, uint64_t first_argument) {
   char function[128];
-  read_about(thread, "wchan", function, sizeof function);
+  read_proc_file(thread, "wchan", function, sizeof function);
   if (strstr(function, "poll")) return SYS_poll;
   if (strstr(function, "futex")) return SYS_futex;
   if (!*function || *function == '0') return SYS_restart_syscall;
@@ -143,12 +143,12 @@ static int sample_thread(pid_t thread) {
   char text[256];
   long call;
   uint64_t first_argument;
-  read_about(thread, "syscall", text, sizeof text);
+  read_proc_file(thread, "syscall", text, sizeof text);
   if (sscanf(text, "%ld %lx", &call, &first_argument) != 2 || state_of(thread) != 'S') return 0;
   int option = socket_timeout_option(call);
   if (option && has_socket_timeout(thread, (int)first_argument, option))
     obstacle = "the job waits on a socket with a timeout, which a checkpoint would reset";
-  if (call == SYS_restart_syscall) call = call_behind_restart(thread, first_argument);
+  if (call == SYS_restart_syscall) call = restarted_call(thread, first_argument);
   if (!timed_call(call)) return 0;
   struct sleeper sleeper = {.thread = thread, .call = call, .cpu = last_cpu(thread)};
   if (read_scheduler_state(thread, &sleeper.last_ran_ns, &sleeper.switches)) *APPEND(sleepers) = sleeper;
@@ -231,11 +231,11 @@ static void shorten_timeout(struct rewound *call, struct user_regs_struct *regis
     return;
   }
   bool counts_cpu_time = call->call == SYS_clock_nanosleep && ((int)registers->rdi == CLOCK_PROCESS_CPUTIME_ID || (int)registers->rdi < 0);
-  struct timespec asked;
+  struct timespec requested;
   if (counts_cpu_time || !*timeout) return;
   require_elapsed_time();
-  if (!elapsed_ns || !read_memory(call->thread, *timeout, &asked, sizeof asked)) return;
-  int64_t remaining = nanos(asked) > elapsed_ns ? nanos(asked) - elapsed_ns : 0;
+  if (!elapsed_ns || !read_memory(call->thread, *timeout, &requested, sizeof requested)) return;
+  int64_t remaining = nanos(requested) > elapsed_ns ? nanos(requested) - elapsed_ns : 0;
   call->remaining = (struct timespec){remaining / NANOS_PER_SECOND, remaining % NANOS_PER_SECOND};
   call->has_timespec = true;
 }
@@ -276,7 +276,7 @@ static int rewind_thread(pid_t thread) {
 static uint64_t map_timeouts(struct remote *remote) {
   uint64_t known = find_mapping(remote->thread, TIMEOUTS, NULL);
   if (known) return known;
-  mkdir(NAMED, 0700);
+  mkdir(REPLACEMENTS_DIR, 0700);
   int file = open(TIMEOUTS, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   bool exists = file >= 0 && ftruncate(file, TIMEOUTS_BYTES) == 0;
   if (file >= 0) close(file);

@@ -23,7 +23,7 @@
 struct pam_message;
 struct pam_response;
 struct pam_conv {
-  int (*talk)(int count, const struct pam_message **messages, struct pam_response **responses, void *data);
+  int (*conv)(int count, const struct pam_message **messages, struct pam_response **responses, void *data);
   void *data;
 };
 enum { PAM_SUCCESS = 0, PAM_TTY = 3, PAM_CONV_ERR = 19, PAM_ESTABLISH_CRED = 2, PAM_DELETE_CRED = 4, PAM_SILENT = 0x8000 };
@@ -42,57 +42,57 @@ static struct {
 } pam;
 
 /* What it is told. */
-enum { REQUEST, REPORT, HOLD, STREAMS, WARDEN = STREAMS + 5, GIVEN };
+enum { REQUEST_FD, REPORT_FD, HOLD_FD, STREAM_FDS, WARDEN_PID = STREAM_FDS + 5, ARGUMENT_COUNT };
 
-static int report = -1;
+static int report_fd = -1;
 
 static _Noreturn void fail(const struct failure *failure) {
-  struct session_word word = {.failure = *failure};
-  _exit(write(report, &word, sizeof word) < 0 ? 126 : 127);
+  struct session_report message = {.failure = *failure};
+  _exit(write(report_fd, &message, sizeof message) < 0 ? 126 : 127);
 }
 
-static _Noreturn void refuse(const char *what, const char *why) {
+static _Noreturn void refuse(const char *context, const char *reason) {
   struct failure failure = {.stage = STAGE_USER, .error = EACCES};
-  snprintf(failure.why, sizeof failure.why, "%s: %s", what, why);
+  snprintf(failure.reason, sizeof failure.reason, "%s: %s", context, reason);
   fail(&failure);
 }
 
 /* There is nobody to talk to. */
-static int talk(int count, const struct pam_message **messages, struct pam_response **responses, void *data) {
+static int reject_prompts(int count, const struct pam_message **messages, struct pam_response **responses, void *data) {
   (void)count, (void)messages, (void)responses, (void)data;
   return PAM_CONV_ERR;
 }
 
 /* False where the machine has no PAM. */
-static bool load(void) {
+static bool load_pam(void) {
   void *library = dlopen("libpam.so.0", RTLD_NOW | RTLD_GLOBAL);
   if (!library) return false;
   struct {
     const char *name;
-    void *place;
-  } wanted[] = {{"pam_start", &pam.start},
-                {"pam_set_item", &pam.set_item},
-                {"pam_acct_mgmt", &pam.acct_mgmt},
-                {"pam_setcred", &pam.setcred},
-                {"pam_open_session", &pam.open_session},
-                {"pam_close_session", &pam.close_session},
-                {"pam_end", &pam.end},
-                {"pam_getenvlist", &pam.getenvlist},
-                {"pam_strerror", &pam.strerror}};
-  for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
-    void *function = dlsym(library, wanted[i].name);
-    if (!function) refuse("cannot open a PAM session: missing function in libpam", wanted[i].name);
-    memcpy(wanted[i].place, &function, sizeof function);
+    void *target;
+  } symbols[] = {{"pam_start", &pam.start},
+                 {"pam_set_item", &pam.set_item},
+                 {"pam_acct_mgmt", &pam.acct_mgmt},
+                 {"pam_setcred", &pam.setcred},
+                 {"pam_open_session", &pam.open_session},
+                 {"pam_close_session", &pam.close_session},
+                 {"pam_end", &pam.end},
+                 {"pam_getenvlist", &pam.getenvlist},
+                 {"pam_strerror", &pam.strerror}};
+  for (size_t i = 0; i < sizeof symbols / sizeof *symbols; i++) {
+    void *function = dlsym(library, symbols[i].name);
+    if (!function) refuse("cannot open a PAM session: missing function in libpam", symbols[i].name);
+    memcpy(symbols[i].target, &function, sizeof function);
   }
   return true;
 }
 
-static void check(const char *what, int status) {
-  if (status != PAM_SUCCESS) refuse(what, pam.strerror(pam.handle, status));
+static void check(const char *context, int status) {
+  if (status != PAM_SUCCESS) refuse(context, pam.strerror(pam.handle, status));
 }
 
 static void open_session(const char *user) {
-  static const struct pam_conv conversation = {talk, NULL};
+  static const struct pam_conv conversation = {reject_prompts, NULL};
   if (pam.start(SERVICE, user, &conversation, &pam.handle) != PAM_SUCCESS) refuse("cannot open a PAM session", "pam_start failed");
   pam.set_item(pam.handle, PAM_TTY, SERVICE);
   check("PAM rejected the user's account", pam.acct_mgmt(pam.handle, PAM_SILENT));
@@ -101,36 +101,36 @@ static void open_session(const char *user) {
 }
 
 /* What the modules say goes before what the job has: the session is another one than where it was submitted. */
-static void add_variables(struct spawn *spawn) {
-  char **more = pam.getenvlist(pam.handle);
+static void merge_pam_environment(struct spawn *spawn) {
+  char **pam_environment = pam.getenvlist(pam.handle);
   size_t count = 0, added = 0;
-  while (spawn->variables[count]) count++;
-  while (more && more[added]) added++;
-  char **all = calloc(count + added + 1, sizeof *all);
-  if (!all || !added) return;
+  while (spawn->environment[count]) count++;
+  while (pam_environment && pam_environment[added]) added++;
+  char **merged = calloc(count + added + 1, sizeof *merged);
+  if (!merged || !added) return;
   size_t size = 0;
   for (size_t i = 0; i < count; i++) {
-    size_t name = strcspn(spawn->variables[i], "=") + 1;
+    size_t name_size = strcspn(spawn->environment[i], "=") + 1;
     bool replaced = false;
-    for (size_t j = 0; j < added; j++) replaced |= strncmp(spawn->variables[i], more[j], name) == 0;
-    if (!replaced) all[size++] = spawn->variables[i];
+    for (size_t j = 0; j < added; j++) replaced |= strncmp(spawn->environment[i], pam_environment[j], name_size) == 0;
+    if (!replaced) merged[size++] = spawn->environment[i];
   }
-  memcpy(all + size, more, added * sizeof *more);
-  spawn->variables = all;
+  memcpy(merged + size, pam_environment, added * sizeof *pam_environment);
+  spawn->environment = merged;
 }
 
 /* Stays root, so that its user can't end it. What modules have opened stays open, for it may be what keeps the session. */
-static _Noreturn void hold(const int given[GIVEN]) {
-  int until = given[HOLD];
+static _Noreturn void hold_session(const int passed[ARGUMENT_COUNT]) {
+  int hold_fd = passed[HOLD_FD];
   for (int number = 1; number <= 64; number++) signal(number, SIG_IGN);
   signal(SIGCHLD, SIG_DFL); /* modules start helpers */
   prctl(PR_SET_NAME, "mosd-session");
   setsid();
   if (chdir("/") < 0) _exit(1);
-  for (int i = 0; i < WARDEN; i++)
-    if (i != HOLD && given[i] >= 0) close(given[i]);
-  char end;
-  while (read(until, &end, 1) < 0 && errno == EINTR) continue;
+  for (int i = 0; i < WARDEN_PID; i++)
+    if (i != HOLD_FD && passed[i] >= 0) close(passed[i]);
+  char byte;
+  while (read(hold_fd, &byte, 1) < 0 && errno == EINTR) continue;
   int status = pam.close_session(pam.handle, PAM_SILENT);
   pam.setcred(pam.handle, PAM_DELETE_CRED | PAM_SILENT);
   pam.end(pam.handle, status);
@@ -146,33 +146,33 @@ static uint8_t *read_request(int fd, size_t *size) {
 }
 
 int main(int count, char **arguments) {
-  if (count != 1 + GIVEN) {
+  if (count != 1 + ARGUMENT_COUNT) {
     fprintf(stderr, "mosd-session: this program is started by mosd-keeper; do not run it directly\n");
     return 2;
   }
-  int given[GIVEN];
-  for (int i = 0; i < GIVEN; i++) given[i] = atoi(arguments[1 + i]);
+  int passed[ARGUMENT_COUNT];
+  for (int i = 0; i < ARGUMENT_COUNT; i++) passed[i] = atoi(arguments[1 + i]);
   /* Helpers of modules get none of it. */
-  for (int i = 0; i < WARDEN; i++)
-    if (given[i] >= 0) fcntl(given[i], F_SETFD, FD_CLOEXEC);
+  for (int i = 0; i < WARDEN_PID; i++)
+    if (passed[i] >= 0) fcntl(passed[i], F_SETFD, FD_CLOEXEC);
   /* Modules may say something, and open files: not where a body's streams will be. */
   for (int fd = open("/dev/null", O_RDWR); fd >= 0 && fd < FIRST_FREE_FD;) fd = dup(fd);
-  report = given[REPORT];
+  report_fd = passed[REPORT_FD];
   struct spawn spawn;
   size_t size;
-  uint8_t *request = read_request(given[REQUEST], &size);
+  uint8_t *request = read_request(passed[REQUEST_FD], &size);
   if (!request || !spawn_parse(request, size, true, &spawn) || !spawn.session) refuse("cannot open a PAM session", "cannot read the request from mosd-keeper");
   char *user = strndup(spawn.session, strcspn(spawn.session, "\n"));
-  body_settle(&spawn);
-  identity_leave_keys();
-  if (load()) {
+  workload_prepare(&spawn);
+  identity_detach_keyring();
+  if (load_pam()) {
     open_session(user);
-    add_variables(&spawn);
+    merge_pam_environment(&spawn);
     pid_t holder = fork();
-    if (holder == 0) hold(given);
+    if (holder == 0) hold_session(passed);
     if (holder < 0) refuse("cannot fork the process that holds the PAM session", strerror(errno));
-    struct session_word word = {.holder = holder};
-    if (write(report, &word, sizeof word) < 0) return 126;
+    struct session_report message = {.holder = holder};
+    if (write(report_fd, &message, sizeof message) < 0) return 126;
   }
   /* Nothing but the streams is the program's; those are put in their places from here. */
   for (int fd = 0; fd < 1024; fd++) {
@@ -180,6 +180,6 @@ int main(int count, char **arguments) {
     if (flags >= 0) fcntl(fd, F_SETFD, flags | FD_CLOEXEC);
   }
   struct failure failure = {0};
-  body_enter(&spawn, given + STREAMS, (pid_t)given[WARDEN], &failure);
+  workload_exec(&spawn, passed + STREAM_FDS, (pid_t)passed[WARDEN_PID], &failure);
   fail(&failure);
 }

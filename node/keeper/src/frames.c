@@ -13,25 +13,25 @@
 
 enum {
   READ_BYTES = 4 * (HEADER_BYTES + 1 + CHUNK_BYTES), /* four full frames of a stream */
-  BUFFER_KEPT_BYTES = 512 * 1024,
+  IDLE_CAPACITY_MAX = 512 * 1024,
 };
 
 size_t buffer_size(const struct buffer *buffer) { return buffer->end - buffer->start; }
 
-uint8_t *buffer_room(struct buffer *buffer, size_t size) {
+uint8_t *buffer_reserve(struct buffer *buffer, size_t size) {
   if (buffer->capacity - buffer->end < size) {
-    size_t held = buffer_size(buffer);
+    size_t buffered = buffer_size(buffer);
     if (buffer->start > 0) {
-      memmove(buffer->bytes, buffer->bytes + buffer->start, held);
+      memmove(buffer->bytes, buffer->bytes + buffer->start, buffered);
       buffer->start = 0;
-      buffer->end = held;
+      buffer->end = buffered;
     }
-    if (buffer->capacity - held < size) {
+    if (buffer->capacity - buffered < size) {
       size_t capacity = buffer->capacity ? buffer->capacity : 4096;
-      while (capacity - held < size) capacity *= 2;
+      while (capacity - buffered < size) capacity *= 2;
       buffer->bytes = realloc(buffer->bytes, capacity);
       if (!buffer->bytes) {
-        complain("out of memory: cannot allocate a buffer of %zu bytes", capacity);
+        log_error("out of memory: cannot allocate a buffer of %zu bytes", capacity);
         /* In the keeper and in a warden alike, dying is what ends the bodies. */
         _exit(4);
       }
@@ -43,7 +43,7 @@ uint8_t *buffer_room(struct buffer *buffer, size_t size) {
 
 void buffer_append(struct buffer *buffer, const void *bytes, size_t size) {
   if (size == 0) return;
-  memcpy(buffer_room(buffer, size), bytes, size);
+  memcpy(buffer_reserve(buffer, size), bytes, size);
   buffer->end += size;
 }
 
@@ -51,7 +51,7 @@ void buffer_consume(struct buffer *buffer, size_t size) {
   buffer->start += size;
   if (buffer->start == buffer->end) {
     buffer->start = buffer->end = 0;
-    if (buffer->capacity > BUFFER_KEPT_BYTES) buffer_free(buffer);
+    if (buffer->capacity > IDLE_CAPACITY_MAX) buffer_free(buffer);
   }
 }
 
@@ -61,50 +61,50 @@ void buffer_free(struct buffer *buffer) {
 }
 
 enum fill channel_fill(struct channel *channel) {
-  uint8_t *room = buffer_room(&channel->in, READ_BYTES);
-  ssize_t got = read(channel->in_fd, room, READ_BYTES);
-  if (got > 0) {
-    channel->in.end += (size_t)got;
-    return FILL_SOME;
+  uint8_t *space = buffer_reserve(&channel->in, READ_BYTES);
+  ssize_t received = read(channel->in_fd, space, READ_BYTES);
+  if (received > 0) {
+    channel->in.end += (size_t)received;
+    return FILL_DATA;
   }
-  if (got < 0 && (errno == EAGAIN || errno == EINTR)) return FILL_NOTHING;
-  return FILL_END;
+  if (received < 0 && (errno == EAGAIN || errno == EINTR)) return FILL_AGAIN;
+  return FILL_EOF;
 }
 
 int channel_next(struct channel *channel, struct frame *frame, size_t size_max) {
-  size_t held = buffer_size(&channel->in);
-  if (held < HEADER_BYTES) return 0;
-  uint8_t *head = channel->in.bytes + channel->in.start;
-  frame->size = get_u32(head);
-  frame->type = head[4];
-  frame->body = get_u64(head + 5);
+  size_t buffered = buffer_size(&channel->in);
+  if (buffered < HEADER_BYTES) return 0;
+  uint8_t *header = channel->in.bytes + channel->in.start;
+  frame->size = get_u32(header);
+  frame->type = header[4];
+  frame->workload = get_u64(header + 5);
   if (frame->size > size_max) return -1;
-  if (held < HEADER_BYTES + frame->size) return 0;
-  frame->payload = head + HEADER_BYTES;
+  if (buffered < HEADER_BYTES + frame->size) return 0;
+  frame->payload = header + HEADER_BYTES;
   return 1;
 }
 
-void channel_header(struct channel *channel, uint8_t type, uint64_t body, size_t size) {
-  uint8_t *head = buffer_room(&channel->out, HEADER_BYTES + size);
-  put_u32(head, (uint32_t)size);
-  head[4] = type;
-  put_u64(head + 5, body);
+void channel_header(struct channel *channel, uint8_t type, uint64_t workload, size_t size) {
+  uint8_t *header = buffer_reserve(&channel->out, HEADER_BYTES + size);
+  put_u32(header, (uint32_t)size);
+  header[4] = type;
+  put_u64(header + 5, workload);
   channel->out.end += HEADER_BYTES;
 }
 
-void channel_send(struct channel *channel, uint8_t type, uint64_t body, const void *payload, size_t size) {
-  channel_header(channel, type, body, size);
+void channel_send(struct channel *channel, uint8_t type, uint64_t workload, const void *payload, size_t size) {
+  channel_header(channel, type, workload, size);
   buffer_append(&channel->out, payload, size);
 }
 
 bool channel_flush(struct channel *channel) {
   while (buffer_size(&channel->out) > 0) {
-    ssize_t put = write(channel->out_fd, channel->out.bytes + channel->out.start, buffer_size(&channel->out));
-    if (put < 0) {
+    ssize_t written = write(channel->out_fd, channel->out.bytes + channel->out.start, buffer_size(&channel->out));
+    if (written < 0) {
       if (errno == EINTR) continue;
       return errno == EAGAIN;
     }
-    buffer_consume(&channel->out, (size_t)put);
+    buffer_consume(&channel->out, (size_t)written);
   }
   return true;
 }
@@ -143,7 +143,7 @@ uint64_t boot_ns(void) {
 
 void set_nonblocking(int fd) { fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK); }
 
-void complain(const char *format, ...) {
+void log_error(const char *format, ...) {
   char line[512];
   va_list arguments;
   va_start(arguments, format);

@@ -20,7 +20,7 @@
 enum { GROUPS_MAX = 4096 };
 
 /* How many there are in the text, or -1. */
-static int read_groups(const char *text, gid_t groups[GROUPS_MAX]) {
+static int parse_groups(const char *text, gid_t groups[GROUPS_MAX]) {
   int count = 0;
   while (text && *text) {
     char *end;
@@ -32,15 +32,15 @@ static int read_groups(const char *text, gid_t groups[GROUPS_MAX]) {
   return count;
 }
 
-void identity_leave_keys(void) {
+void identity_detach_keyring(void) {
   /* Where a container forbids the call there are none to leave. */
   syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL);
 }
 
-int identity_take(const struct identity *identity) {
-  if (!identity->is_other) return 0;
+int identity_switch(const struct identity *identity) {
+  if (!identity->switches_user) return 0;
   gid_t groups[GROUPS_MAX];
-  int count = read_groups(identity->groups, groups);
+  int count = parse_groups(identity->groups, groups);
   if (count < 0) return EINVAL;
   uid_t user = identity->user;
   gid_t group = identity->group;
@@ -49,13 +49,13 @@ int identity_take(const struct identity *identity) {
   return user && syscall(SYS_setresuid, 0, 0, 0) == 0 ? EPERM : 0;
 }
 
-_Noreturn void identity_run(char **arguments) {
+_Noreturn void identity_exec(char **arguments) {
   struct identity identity = {true, (uid_t)strtoul(arguments[0], NULL, 10), (gid_t)strtoul(arguments[1], NULL, 10), arguments[2]};
-  identity_leave_keys();
-  int error = identity_take(&identity);
+  identity_detach_keyring();
+  int error = identity_switch(&identity);
   if (!error && *arguments[3] && chdir(arguments[3]) < 0 && chdir("/") < 0) error = errno;
   if (error) {
-    complain("mosd-keeper: cannot switch to user %s: %s", arguments[0], strerror(error));
+    log_error("mosd-keeper: cannot switch to user %s: %s", arguments[0], strerror(error));
     _exit(125);
   }
   const char *mask = getenv("MOSEY_UMASK");
@@ -64,6 +64,6 @@ _Noreturn void identity_run(char **arguments) {
   for (int number = 1; number <= 64; number++) signal(number, SIG_DFL);
   syscall(SYS_close_range, STDERR_FILENO + 1, ~0u, 0);
   execvp(arguments[4], arguments + 4);
-  complain("%s: %s", arguments[4], strerror(errno));
+  log_error("%s: %s", arguments[4], strerror(errno));
   _exit(errno == ENOENT ? 127 : 126);
 }

@@ -45,20 +45,20 @@ enum frame_type {
   OUTPUT = 66,
   EXITED = 67,
   REFUSED = 68,
-  LEASE_LAPSED = 69,
+  LEASE_EXPIRED = 69,
   LOST = 70,
-  ROOM = 71,
+  INPUT_ACK = 71,
   USAGE = 72,
   ALIVE = 73,
   FROZEN = 74,
-  HANDED = 75,
-  HELD = 76,
+  HAND_OVER_ACK = 75,
+  INHERITED = 76,
   STOPPED = 77,
 };
 
 enum stream { STREAM_STDIN = 0, STREAM_STDOUT = 1, STREAM_STDERR = 2, STREAM_CONTROL = 3 };
 
-enum spawn_flag { SPAWN_STDIN_PIPE = 1, SPAWN_CONTROL = 2, SPAWN_TERMINAL = 4, SPAWN_STDERR_APART = 8 };
+enum spawn_flag { SPAWN_STDIN_PIPE = 1, SPAWN_CONTROL = 2, SPAWN_TERMINAL = 4, SPAWN_SEPARATE_STDERR = 8 };
 
 /* Where a spawn failed; numbers are part of the protocol. */
 enum stage {
@@ -91,24 +91,24 @@ struct channel {
 
 struct frame {
   uint8_t type;
-  uint64_t body;
+  uint64_t workload;
   size_t size;
   uint8_t *payload;
 };
 
 size_t buffer_size(const struct buffer *buffer);
-uint8_t *buffer_room(struct buffer *buffer, size_t size);
+uint8_t *buffer_reserve(struct buffer *buffer, size_t size);
 void buffer_append(struct buffer *buffer, const void *bytes, size_t size);
 void buffer_consume(struct buffer *buffer, size_t size);
 void buffer_free(struct buffer *buffer);
 
-enum fill { FILL_SOME, FILL_NOTHING, FILL_END };
+enum fill { FILL_DATA, FILL_AGAIN, FILL_EOF };
 enum fill channel_fill(struct channel *channel);
 /* 1: a frame; 0: none complete yet; -1: a header that promises more than size_max. */
 int channel_next(struct channel *channel, struct frame *frame, size_t size_max);
-void channel_send(struct channel *channel, uint8_t type, uint64_t body, const void *payload, size_t size);
+void channel_send(struct channel *channel, uint8_t type, uint64_t workload, const void *payload, size_t size);
 /* Adds the header of a frame whose payload the caller appends to channel->out next. */
-void channel_header(struct channel *channel, uint8_t type, uint64_t body, size_t size);
+void channel_header(struct channel *channel, uint8_t type, uint64_t workload, size_t size);
 /* False when the other end is gone. */
 bool channel_flush(struct channel *channel);
 
@@ -121,15 +121,15 @@ void put_u64(uint8_t *bytes, uint64_t value);
 int64_t monotonic_ms(void);
 uint64_t boot_ns(void);
 void set_nonblocking(int fd);
-void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* tree.c: who descends from whom, and ending them */
 
 struct process {
   pid_t pid, parent;
   char state;
-  bool chosen;
-  bool ending; /* it has called exit or was killed, and is being taken apart */
+  bool selected;
+  bool exiting; /* it has called exit or was killed, and is being taken apart */
   uint64_t cpu_ticks;
   uint64_t rss_pages;
 };
@@ -137,32 +137,32 @@ struct process {
 /* All processes of the machine, in the order of their ids. The array is reused by the next call. */
 size_t tree_scan(struct process **processes);
 /* Marks the descendants of root, without those in spared and what hangs below them. */
-size_t tree_choose(struct process *processes, size_t count, pid_t root, const pid_t *spared, size_t spared_count);
+size_t tree_select(struct process *processes, size_t count, pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Sends SIGSTOP until a scan finds none of them awake; returns how many there are. */
-size_t tree_freeze(pid_t root, const pid_t *spared, size_t spared_count);
+size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
 /* Freezes, then kills; returns how many of them were not dead yet. */
-size_t tree_kill(pid_t root, const pid_t *spared, size_t spared_count);
+size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
 /* How many children root has, without this one and those that are just ending; busy: whether one may be about to. */
-uint32_t tree_count_children(pid_t root, pid_t without, bool *busy);
+uint32_t tree_count_children(pid_t root, pid_t excluded, bool *busy);
 /* Whether it has ended, or is just ending. */
-bool is_ending(pid_t pid);
+bool is_exiting(pid_t pid);
 
 /* identity.c: becoming another user */
 
 struct identity {
-  bool is_other; /* else it stays who we are */
+  bool switches_user; /* else it stays who we are */
   uid_t user;
   gid_t group;
   const char *groups; /* all others that it belongs to, by number, with spaces between them; NULL: none */
 };
 
 /* Keys that the kernel keeps for whom we are stay behind. */
-void identity_leave_keys(void);
+void identity_detach_keyring(void);
 /* For good, with all the rights of that user and none of ours; 0 or an errno. */
-int identity_take(const struct identity *identity);
+int identity_switch(const struct identity *identity);
 /* `mosd-keeper as USER GROUP GROUPS DIRECTORY PROGRAM ARGUMENT...`: runs the program in place of this one. */
-_Noreturn void identity_run(char **arguments);
+_Noreturn void identity_exec(char **arguments);
 
 /* body.c: one spawn request, and starting it */
 
@@ -175,7 +175,7 @@ struct spawn {
   const uint8_t *limits;
   uint32_t limit_count, argument_count, variable_count;
   char *cwd, *stdin_path;
-  char **arguments, **variables;
+  char **arguments, **environment;
   const char *umask, *soft_limits, *output, *error, *cgroup; /* from variables that are the keeper's; NULL: as it is */
   struct identity identity;
   const char *session; /* NULL: none is opened for it; else its user's name, a line's end, and mosd-session */
@@ -184,7 +184,7 @@ struct spawn {
 
 struct failure {
   int stage, error;
-  char why[128]; /* "": the error's own words */
+  char reason[128]; /* "": the error's own words */
 };
 
 /* Checks every bound. With fill_vectors it also sets arguments and variables (spawn_free releases them). */
@@ -192,28 +192,28 @@ bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn 
 void spawn_free(struct spawn *spawn);
 /* fds: what becomes 0 (or -1: stdin_path), 1, 2, 3 and 4 (or -1). Returns the pid, or -1 with failure set. With a
  * terminal the caller must lead the session that this controls, and have SIGTTOU blocked. */
-pid_t body_start(const struct spawn *spawn, const int fds[5], struct failure *failure);
+pid_t workload_start(const struct spawn *spawn, const int fds[5], struct failure *failure);
 /* What a new process does to become it, in two parts; the second returns only if it failed. */
-void body_settle(const struct spawn *spawn);
-void body_enter(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure);
+void workload_prepare(const struct spawn *spawn);
+void workload_exec(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure);
 
 /* session.c: bodies whose user has a session of the machine (PAM) as long as they run */
 
 /* What mosd-session tells, once or twice: who holds the session; and why it was not started. */
-struct session_word {
+struct session_report {
   pid_t holder;
   struct failure failure;
 };
 
-bool session_is_wanted(const struct spawn *spawn);
+bool session_is_required(const struct spawn *spawn);
 /* As body_start, for this frame. The session ends when *hold is closed; *holder ends then. */
-pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold, struct failure *failure);
+pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold_fd, struct failure *failure);
 
 /* terminal.c */
 
 /* Makes a terminal that controls the session of this process. Sets what was opened also where it fails. */
-bool terminal_open(uint16_t rows, uint16_t columns, int *ours, int *theirs);
-bool terminal_resize(int ours, uint16_t rows, uint16_t columns);
+bool terminal_open(uint16_t rows, uint16_t columns, int *master, int *slave);
+bool terminal_resize(int master, uint16_t rows, uint16_t columns);
 
 /* warden.c */
 

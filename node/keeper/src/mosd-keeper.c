@@ -79,133 +79,133 @@
 #include <unistd.h>
 
 enum {
-  HELLO_PATIENCE_MS = 10000,
-  END_RETRY_MS = 5,
-  END_ROUNDS_MAX = 1000,
-  READS_PER_TURN = 4,
+  HELLO_TIMEOUT_MS = 10000,
+  KILL_RETRY_MS = 5,
+  KILL_ROUNDS_MAX = 1000,
+  READS_PER_EVENT = 4,
   PIPE_BYTES = 512 * 1024,
-  HAND_OVER_LOOK_MS = 100,
+  HAND_OVER_POLL_MS = 100,
 };
 
 struct keeper keeper;
 
-_Noreturn void end_everything(int code) {
-  for (int round = 0; round < END_ROUNDS_MAX; round++) {
+_Noreturn void kill_all_and_exit(int code) {
+  for (int round = 0; round < KILL_ROUNDS_MAX; round++) {
     tree_kill(keeper.pid, NULL, 0);
     pid_t reaped;
     while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0) continue;
     if (reaped < 0 && errno == ECHILD) break;
-    usleep(END_RETRY_MS * 1000);
+    usleep(KILL_RETRY_MS * 1000);
   }
   _exit(code);
 }
 
-void watch(int operation, int fd, uint32_t events, uint32_t what) {
-  struct epoll_event event = {.events = events, .data.u32 = what};
+void epoll_update(int operation, int fd, uint32_t events, uint32_t source) {
+  struct epoll_event event = {.events = events, .data.u32 = source};
   if (epoll_ctl(keeper.epoll, operation, fd, &event) < 0 && operation != EPOLL_CTL_DEL) {
-    complain("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout (epoll: %s)", strerror(errno));
-    end_everything(4);
+    log_error("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout (epoll: %s)", strerror(errno));
+    kill_all_and_exit(4);
   }
 }
 
-void tell(uint8_t type, uint64_t body, const void *payload, size_t size) {
-  channel_send(&keeper.daemon, type, body, payload, size);
+void send_to_daemon(uint8_t type, uint64_t workload, const void *payload, size_t size) {
+  channel_send(&keeper.daemon, type, workload, payload, size);
 }
 
 static void flush_daemon(void) {
-  if (keeper.held) return;
-  if (!channel_flush(&keeper.daemon)) end_everything(0);
-  bool wants = buffer_size(&keeper.daemon.out) > 0;
-  if (wants == keeper.daemon_wants_write) return;
-  keeper.daemon_wants_write = wants;
-  watch(EPOLL_CTL_MOD, keeper.daemon.out_fd, wants ? EPOLLOUT : 0, EVENT_DAEMON_OUT);
+  if (keeper.in_handover) return;
+  if (!channel_flush(&keeper.daemon)) kill_all_and_exit(0);
+  bool wants_write = buffer_size(&keeper.daemon.out) > 0;
+  if (wants_write == keeper.daemon_wants_write) return;
+  keeper.daemon_wants_write = wants_write;
+  epoll_update(EPOLL_CTL_MOD, keeper.daemon.out_fd, wants_write ? EPOLLOUT : 0, EVENT_DAEMON_OUT);
 }
 
 /* ---- frames from the daemon ---- */
 
-static _Noreturn void refuse_frame(const char *what, const struct frame *frame) {
-  complain("mosd-keeper: %s (frame type %u, %zu bytes, workload %llu); killing all tasks", what, frame->type,
-           frame->size, (unsigned long long)frame->body);
-  end_everything(2);
+static _Noreturn void protocol_error(const char *problem, const struct frame *frame) {
+  log_error("mosd-keeper: %s (frame type %u, %zu bytes, workload %llu); killing all tasks", problem, frame->type,
+            frame->size, (unsigned long long)frame->workload);
+  kill_all_and_exit(2);
 }
 
 /* Room for more bodies than before; the slots that there are keep their places. */
-static void make_slots(const struct frame *frame, uint32_t bodies_max) {
-  if (bodies_max <= keeper.bodies_max) return;
-  struct slot *slots = calloc(SLOTS_PER_BODY * (size_t)bodies_max, sizeof *slots);
-  if (!slots) refuse_frame("out of memory", frame);
+static void grow_slots(const struct frame *frame, uint32_t workloads_max) {
+  if (workloads_max <= keeper.workloads_max) return;
+  struct slot *slots = calloc(SLOTS_PER_WORKLOAD * (size_t)workloads_max, sizeof *slots);
+  if (!slots) protocol_error("out of memory", frame);
   if (keeper.slots) memcpy(slots, keeper.slots, keeper.slot_count * sizeof *slots);
   free(keeper.slots);
   keeper.slots = slots;
-  keeper.bodies_max = bodies_max;
+  keeper.workloads_max = workloads_max;
 }
 
-static void greet(const struct frame *frame) {
-  if ((keeper.greeted && !keeper.held) || frame->type != HELLO || frame->size != 24)
-    refuse_frame("expected exactly one HELLO as the first frame", frame);
+static void handle_hello(const struct frame *frame) {
+  if ((keeper.hello_received && !keeper.in_handover) || frame->type != HELLO || frame->size != 24)
+    protocol_error("expected exactly one HELLO as the first frame", frame);
   uint32_t version = get_u32(frame->payload);
-  keeper.silence_ms = get_u32(frame->payload + 4);
-  uint32_t bodies_max = get_u32(frame->payload + 8);
+  keeper.heartbeat_timeout_ms = get_u32(frame->payload + 4);
+  uint32_t workloads_max = get_u32(frame->payload + 8);
   keeper.idle_max = get_u32(frame->payload + 12);
   uint32_t frame_bytes_max = get_u32(frame->payload + 16);
-  if (frame_bytes_max != keeper.frame_bytes_max) slots_dismiss_idle(); /* they know the old bound */
+  if (frame_bytes_max != keeper.frame_bytes_max) slots_retire_idle(); /* they know the old bound */
   keeper.frame_bytes_max = frame_bytes_max;
-  keeper.patience_ms = get_u32(frame->payload + 20);
-  if (version != PROTOCOL_VERSION) refuse_frame("the daemon uses a different protocol version", frame);
-  if (keeper.silence_ms == 0 || bodies_max == 0 || bodies_max > BODIES_MAX ||
+  keeper.kill_timeout_ms = get_u32(frame->payload + 20);
+  if (version != PROTOCOL_VERSION) protocol_error("the daemon uses a different protocol version", frame);
+  if (keeper.heartbeat_timeout_ms == 0 || workloads_max == 0 || workloads_max > WORKLOADS_MAX ||
       keeper.frame_bytes_max < 2 * CHUNK_BYTES || keeper.frame_bytes_max > FRAME_BYTES_MAX)
-    refuse_frame("a limit in the HELLO frame is out of range", frame);
-  make_slots(frame, bodies_max);
-  keeper.greeted = true;
-  keeper.held = false;
-  keeper.silence_due_ms = monotonic_ms() + keeper.silence_ms;
+    protocol_error("a limit in the HELLO frame is out of range", frame);
+  grow_slots(frame, workloads_max);
+  keeper.hello_received = true;
+  keeper.in_handover = false;
+  keeper.heartbeat_deadline_ms = monotonic_ms() + keeper.heartbeat_timeout_ms;
   uint8_t payload[8];
   put_u32(payload, PROTOCOL_VERSION);
   put_u32(payload + 4, (uint32_t)keeper.pid);
-  tell(WELCOME, 0, payload, sizeof payload);
+  send_to_daemon(WELCOME, 0, payload, sizeof payload);
   for (uint32_t i = 0; i < keeper.slot_count; i++)
-    if (keeper.slots[i].state == BUSY || keeper.slots[i].state == DEAD) tell(HELD, keeper.slots[i].body, NULL, 0);
+    if (keeper.slots[i].state == BUSY || keeper.slots[i].state == DEAD) send_to_daemon(INHERITED, keeper.slots[i].workload, NULL, 0);
 }
 
 /* From HANDED on nothing is written that the daemon might read and take with it. */
-static void hand_over(const struct frame *frame) {
-  if (frame->size != 4) refuse_frame("malformed HAND_OVER frame", frame);
-  keeper.silence_ms = get_u32(frame->payload);
-  keeper.silence_due_ms = monotonic_ms() + keeper.silence_ms;
-  tell(HANDED, 0, NULL, 0);
+static void handle_hand_over(const struct frame *frame) {
+  if (frame->size != 4) protocol_error("malformed HAND_OVER frame", frame);
+  keeper.heartbeat_timeout_ms = get_u32(frame->payload);
+  keeper.heartbeat_deadline_ms = monotonic_ms() + keeper.heartbeat_timeout_ms;
+  send_to_daemon(HAND_OVER_ACK, 0, NULL, 0);
   while (buffer_size(&keeper.daemon.out) > 0) {
     struct pollfd out = {.fd = keeper.daemon.out_fd, .events = POLLOUT};
-    if (monotonic_ms() >= keeper.silence_due_ms || !channel_flush(&keeper.daemon)) end_everything(0);
-    if (buffer_size(&keeper.daemon.out) > 0) poll(&out, 1, HAND_OVER_LOOK_MS);
+    if (monotonic_ms() >= keeper.heartbeat_deadline_ms || !channel_flush(&keeper.daemon)) kill_all_and_exit(0);
+    if (buffer_size(&keeper.daemon.out) > 0) poll(&out, 1, HAND_OVER_POLL_MS);
   }
   flush_daemon();
-  keeper.held = true;
+  keeper.in_handover = true;
 }
 
-static void refuse_body(uint64_t body, int stage, int error, const char *text) {
+static void refuse_spawn(uint64_t workload, int stage, int error, const char *text) {
   uint8_t payload[8 + 128];
   size_t size = strnlen(text, 128);
   put_u32(payload, (uint32_t)stage);
   put_u32(payload + 4, (uint32_t)error);
   memcpy(payload + 8, text, size);
-  tell(REFUSED, body, payload, 8 + size);
+  send_to_daemon(REFUSED, workload, payload, 8 + size);
 }
 
-static void spawn(const struct frame *frame) {
+static void handle_spawn(const struct frame *frame) {
   struct spawn request;
-  if (frame->body == 0 || slot_of(frame->body)) refuse_frame("the workload ID is 0 or already in use", frame);
-  if (!spawn_parse(frame->payload, frame->size, false, &request)) refuse_frame("malformed SPAWN frame", frame);
+  if (frame->workload == 0 || slot_of(frame->workload)) protocol_error("the workload ID is 0 or already in use", frame);
+  if (!spawn_parse(frame->payload, frame->size, false, &request)) protocol_error("malformed SPAWN frame", frame);
   if (request.lease_boot_ns && request.lease_boot_ns <= boot_ns()) {
-    refuse_body(frame->body, STAGE_LEASE, ETIME, "the lease expired before the task could start");
+    refuse_spawn(frame->workload, STAGE_LEASE, ETIME, "the lease expired before the task could start");
     return;
   }
-  if (keeper.busy_count == keeper.bodies_max) {
-    refuse_body(frame->body, STAGE_FULL, EAGAIN, "the node is already running its maximum number of programs");
+  if (keeper.busy_count == keeper.workloads_max) {
+    refuse_spawn(frame->workload, STAGE_FULL, EAGAIN, "the node is already running its maximum number of programs");
     return;
   }
-  struct slot *slot = slot_take(frame->body);
+  struct slot *slot = slot_acquire(frame->workload);
   if (!slot) {
-    refuse_body(frame->body, STAGE_FORK, errno, strerror(errno));
+    refuse_spawn(frame->workload, STAGE_FORK, errno, strerror(errno));
     return;
   }
   slot_send(slot, frame);
@@ -214,18 +214,18 @@ static void spawn(const struct frame *frame) {
 
 /* Once a turn, however many asked: a look through /proc takes milliseconds. */
 static void report_usage(void) {
-  keeper.usage_wanted = false;
+  keeper.usage_requested = false;
   struct process *processes;
   size_t count = tree_scan(&processes);
   long tick_us = 1000000 / sysconf(_SC_CLK_TCK), page_bytes = sysconf(_SC_PAGESIZE);
   for (uint32_t i = 0; i < keeper.slot_count; i++) {
     struct slot *slot = &keeper.slots[i];
     if (slot->state != BUSY) continue;
-    for (size_t p = 0; p < count; p++) processes[p].chosen = false;
-    uint32_t found = (uint32_t)tree_choose(processes, count, slot->pid, NULL, 0);
+    for (size_t p = 0; p < count; p++) processes[p].selected = false;
+    uint32_t found = (uint32_t)tree_select(processes, count, slot->pid, NULL, 0);
     uint64_t ticks = 0, pages = 0;
     for (size_t p = 0; p < count; p++) {
-      if (!processes[p].chosen) continue;
+      if (!processes[p].selected) continue;
       ticks += processes[p].cpu_ticks;
       pages += processes[p].rss_pages;
     }
@@ -233,11 +233,11 @@ static void report_usage(void) {
     put_u64(payload, ticks * (uint64_t)tick_us);
     put_u64(payload + 8, pages * (uint64_t)page_bytes);
     put_u32(payload + 16, found);
-    tell(USAGE, slot->body, payload, sizeof payload);
+    send_to_daemon(USAGE, slot->workload, payload, sizeof payload);
   }
 }
 
-static bool has_right_size(const struct frame *frame) {
+static bool is_well_formed(const struct frame *frame) {
   switch (frame->type) {
     case SET_LEASE: return frame->size == 8;
     case CREDIT: return frame->size == 5;
@@ -252,23 +252,23 @@ static bool has_right_size(const struct frame *frame) {
   }
 }
 
-static void handle(const struct frame *frame) {
-  if (!keeper.greeted || frame->type == HELLO) {
-    greet(frame);
+static void handle_frame(const struct frame *frame) {
+  if (!keeper.hello_received || frame->type == HELLO) {
+    handle_hello(frame);
     return;
   }
   switch (frame->type) {
     case HEARTBEAT:
-      keeper.silence_due_ms = monotonic_ms() + keeper.silence_ms;
-      tell(ALIVE, 0, NULL, 0);
+      keeper.heartbeat_deadline_ms = monotonic_ms() + keeper.heartbeat_timeout_ms;
+      send_to_daemon(ALIVE, 0, NULL, 0);
       return;
-    case SPAWN: spawn(frame); return;
-    case STATS: keeper.usage_wanted = true; return;
-    case HAND_OVER: hand_over(frame); return;
+    case SPAWN: handle_spawn(frame); return;
+    case STATS: keeper.usage_requested = true; return;
+    case HAND_OVER: handle_hand_over(frame); return;
     default: break;
   }
-  if (!has_right_size(frame)) refuse_frame("unknown or malformed frame", frame);
-  struct slot *slot = slot_of(frame->body);
+  if (!is_well_formed(frame)) protocol_error("unknown or malformed frame", frame);
+  struct slot *slot = slot_of(frame->workload);
   if (!slot || slot->state != BUSY) return; /* it has just ended */
   if (frame->type == SET_LEASE) {
     slot_set_lease(slot, frame);
@@ -277,35 +277,35 @@ static void handle(const struct frame *frame) {
   } else {
     /* What a warden has not taken yet is bounded by the windows; more is a daemon that ignores them. */
     if (buffer_size(&slot->channel.out) + frame->size > 2 * INPUT_WINDOW_BYTES + keeper.frame_bytes_max)
-      refuse_frame("input exceeds the flow-control window", frame);
+      protocol_error("input exceeds the flow-control window", frame);
     slot_send(slot, frame);
   }
 }
 
-static void hear_daemon(void) {
-  for (int turn = 0; turn < READS_PER_TURN; turn++) {
+static void read_from_daemon(void) {
+  for (int reads = 0; reads < READS_PER_EVENT; reads++) {
     enum fill fill = channel_fill(&keeper.daemon);
-    if (fill == FILL_END) end_everything(0);
-    if (fill == FILL_NOTHING) return;
+    if (fill == FILL_EOF) kill_all_and_exit(0);
+    if (fill == FILL_AGAIN) return;
     struct frame frame;
-    int got;
-    while ((got = channel_next(&keeper.daemon, &frame, keeper.greeted ? keeper.frame_bytes_max : CHUNK_BYTES)) == 1) {
-      handle(&frame);
+    int result;
+    while ((result = channel_next(&keeper.daemon, &frame, keeper.hello_received ? keeper.frame_bytes_max : CHUNK_BYTES)) == 1) {
+      handle_frame(&frame);
       buffer_consume(&keeper.daemon.in, HEADER_BYTES + frame.size);
     }
-    if (got < 0) refuse_frame("frame exceeds the size limit", &frame);
+    if (result < 0) protocol_error("frame exceeds the size limit", &frame);
   }
 }
 
 /* ---- the loop ---- */
 
 /* Moves stdin and stdout away from 0 and 1 and fills 0 to 9, which will be dup2's targets in the bodies. */
-static void take_descriptors(void) {
+static void setup_descriptors(void) {
   keeper.daemon.in_fd = fcntl(0, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
   keeper.daemon.out_fd = fcntl(1, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
   int null = open("/dev/null", O_RDWR | O_CLOEXEC);
   if (keeper.daemon.in_fd < 0 || keeper.daemon.out_fd < 0 || null < 0) {
-    complain("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout");
+    log_error("mosd-keeper: this program is started by mosd and needs pipes on stdin and stdout");
     _exit(2);
   }
   for (int fd = 0; fd < FIRST_FREE_FD; fd++)
@@ -317,8 +317,8 @@ static void take_descriptors(void) {
   set_nonblocking(keeper.daemon.out_fd);
 }
 
-static void prepare(void) {
-  take_descriptors();
+static void initialize(void) {
+  setup_descriptors();
   setsid(); /* signals to the daemon's group pass it by */
   prctl(PR_SET_NAME, "mosd-keeper");
   prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -335,83 +335,83 @@ static void prepare(void) {
   keeper.epoll = epoll_create1(EPOLL_CLOEXEC);
   keeper.signals = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
   keeper.lease_timer = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-  watch(EPOLL_CTL_ADD, keeper.daemon.in_fd, EPOLLIN, EVENT_DAEMON_IN);
-  watch(EPOLL_CTL_ADD, keeper.daemon.out_fd, 0, EVENT_DAEMON_OUT);
-  watch(EPOLL_CTL_ADD, keeper.signals, EPOLLIN, EVENT_SIGNAL);
-  watch(EPOLL_CTL_ADD, keeper.lease_timer, EPOLLIN, EVENT_LEASE);
-  keeper.silence_ms = HELLO_PATIENCE_MS;
-  keeper.silence_due_ms = monotonic_ms() + keeper.silence_ms;
+  epoll_update(EPOLL_CTL_ADD, keeper.daemon.in_fd, EPOLLIN, EVENT_DAEMON_IN);
+  epoll_update(EPOLL_CTL_ADD, keeper.daemon.out_fd, 0, EVENT_DAEMON_OUT);
+  epoll_update(EPOLL_CTL_ADD, keeper.signals, EPOLLIN, EVENT_SIGNAL);
+  epoll_update(EPOLL_CTL_ADD, keeper.lease_timer, EPOLLIN, EVENT_LEASE);
+  keeper.heartbeat_timeout_ms = HELLO_TIMEOUT_MS;
+  keeper.heartbeat_deadline_ms = monotonic_ms() + keeper.heartbeat_timeout_ms;
 }
 
 /*
  * The daemon was silent for too long: unless its word lies in the pipe, or this keeper stood still itself (a paused
  * virtual machine, a frozen container), and the daemon most likely with it. Then it has as long again to speak.
  */
-static bool is_silent(int64_t now, int64_t expected_ms) {
-  if (now < keeper.silence_due_ms) return false;
-  hear_daemon();
-  if (expected_ms && now - expected_ms > (int64_t)keeper.silence_ms / 2)
-    keeper.silence_due_ms = now + keeper.silence_ms;
-  return now >= keeper.silence_due_ms;
+static bool is_heartbeat_overdue(int64_t now, int64_t wakeup_ms) {
+  if (now < keeper.heartbeat_deadline_ms) return false;
+  read_from_daemon();
+  if (wakeup_ms && now - wakeup_ms > (int64_t)keeper.heartbeat_timeout_ms / 2)
+    keeper.heartbeat_deadline_ms = now + keeper.heartbeat_timeout_ms;
+  return now >= keeper.heartbeat_deadline_ms;
 }
 
 /* Deadlines other than leases; returns the ms until the next. */
 static int run_timers(void) {
-  static int64_t expected_ms; /* when this was to be called again at the latest */
+  static int64_t wakeup_ms; /* when this was to be called again at the latest */
   int64_t now = monotonic_ms();
-  bool silent = is_silent(now, expected_ms);
-  int64_t next = keeper.silence_due_ms;
-  if (silent) {
-    complain("mosd-keeper: no heartbeat from the daemon for %u ms; killing all tasks", keeper.silence_ms);
-    end_everything(3);
+  bool overdue = is_heartbeat_overdue(now, wakeup_ms);
+  int64_t next = keeper.heartbeat_deadline_ms;
+  if (overdue) {
+    log_error("mosd-keeper: no heartbeat from the daemon for %u ms; killing all tasks", keeper.heartbeat_timeout_ms);
+    kill_all_and_exit(3);
   }
-  if (keeper.orphans_due_ms && now >= keeper.orphans_due_ms) slots_kill_orphans();
-  if (keeper.orphans_due_ms && keeper.orphans_due_ms < next) next = keeper.orphans_due_ms;
+  if (keeper.orphan_scan_due_ms && now >= keeper.orphan_scan_due_ms) slots_kill_orphans();
+  if (keeper.orphan_scan_due_ms && keeper.orphan_scan_due_ms < next) next = keeper.orphan_scan_due_ms;
   for (uint32_t i = 0; i < keeper.slot_count; i++) {
     struct slot *slot = &keeper.slots[i];
-    if (!slot->kill_due_ms) continue;
-    if (now >= slot->kill_due_ms) {
+    if (!slot->kill_deadline_ms) continue;
+    if (now >= slot->kill_deadline_ms) {
       kill(slot->pid, SIGKILL);
-      slot->kill_due_ms = now + keeper.patience_ms;
+      slot->kill_deadline_ms = now + keeper.kill_timeout_ms;
     }
-    if (slot->kill_due_ms < next) next = slot->kill_due_ms;
+    if (slot->kill_deadline_ms < next) next = slot->kill_deadline_ms;
   }
-  expected_ms = next > now ? next : now;
-  return (int)(expected_ms - now);
+  wakeup_ms = next > now ? next : now;
+  return (int)(wakeup_ms - now);
 }
 
 static void dispatch(const struct epoll_event *event) {
-  uint64_t ignored[16 * sizeof(struct signalfd_siginfo) / sizeof(uint64_t)];
-  uint32_t what = event->data.u32;
-  if (what >= EVENT_SLOT) {
-    struct slot *slot = &keeper.slots[what - EVENT_SLOT];
+  uint64_t buffer[16 * sizeof(struct signalfd_siginfo) / sizeof(uint64_t)];
+  uint32_t source = event->data.u32;
+  if (source >= EVENT_SLOT) {
+    struct slot *slot = &keeper.slots[source - EVENT_SLOT];
     if (slot->channel.in_fd < 0 || slot->state == FREE) return; /* closed by an earlier event of this turn */
     if (event->events & EPOLLOUT) slot_flush(slot);
     if (event->events & ~(uint32_t)EPOLLOUT) slot_read(slot);
     return;
   }
-  switch (what) {
-    case EVENT_DAEMON_IN: hear_daemon(); break;
+  switch (source) {
+    case EVENT_DAEMON_IN: read_from_daemon(); break;
     case EVENT_DAEMON_OUT: /* flushed at the end of every turn; an error shows there as well */
-      if (event->events & (EPOLLERR | EPOLLHUP)) end_everything(0);
+      if (event->events & (EPOLLERR | EPOLLHUP)) kill_all_and_exit(0);
       break;
     case EVENT_SIGNAL: {
-      ssize_t size = read(keeper.signals, ignored, sizeof ignored);
-      const struct signalfd_siginfo *infos = (const struct signalfd_siginfo *)ignored;
+      ssize_t size = read(keeper.signals, buffer, sizeof buffer);
+      const struct signalfd_siginfo *infos = (const struct signalfd_siginfo *)buffer;
       for (ssize_t i = 0; i < size / (ssize_t)sizeof *infos; i++)
-        if (infos[i].ssi_signo == SIGTERM) end_everything(0);
+        if (infos[i].ssi_signo == SIGTERM) kill_all_and_exit(0);
       slots_reap();
       break;
     }
     default:
-      if (read(keeper.lease_timer, ignored, sizeof(uint64_t)) > 0) slots_enforce_leases();
+      if (read(keeper.lease_timer, buffer, sizeof(uint64_t)) > 0) slots_enforce_leases();
       break;
   }
 }
 
 int main(int count, char **arguments) {
-  if (count > 6 && strcmp(arguments[1], "as") == 0) identity_run(arguments + 2);
-  prepare();
+  if (count > 6 && strcmp(arguments[1], "as") == 0) identity_exec(arguments + 2);
+  initialize();
   while (true) {
     flush_daemon();
     int timeout = run_timers();
@@ -419,6 +419,6 @@ int main(int count, char **arguments) {
     struct epoll_event events[64];
     int count = epoll_wait(keeper.epoll, events, 64, timeout);
     for (int i = 0; i < count; i++) dispatch(&events[i]);
-    if (keeper.usage_wanted) report_usage();
+    if (keeper.usage_requested) report_usage();
   }
 }

@@ -5,8 +5,8 @@
 #include "keeper.h"
 
 enum {
-  BODIES_MAX = 4096,
-  SLOTS_PER_BODY = 2, /* a warden that retires keeps its place until it is reaped */
+  WORKLOADS_MAX = 4096,
+  SLOTS_PER_WORKLOAD = 2, /* a warden that retires keeps its place until it is reaped */
   /* epoll data below this are the keeper's own descriptors, above it the index of a slot */
   EVENT_DAEMON_IN = 0,
   EVENT_DAEMON_OUT,
@@ -24,21 +24,21 @@ struct slot {
   struct channel channel;
   bool wants_write;
   bool hung_up; /* the socket reached end of file and is no longer registered with epoll */
-  uint64_t body;
+  uint64_t workload;
   uint64_t lease_boot_ns; /* 0: needs none */
-  int64_t kill_due_ms;    /* when the patience with a kill ends; 0: none under way */
-  bool lapsed;
+  int64_t kill_deadline_ms;    /* when the patience with a kill ends; 0: none under way */
+  bool lease_expired;
 };
 
 struct keeper {
   struct channel daemon;
   int epoll, signals, lease_timer;
   pid_t pid;
-  bool greeted, held, daemon_wants_write, usage_wanted; /* held: between two daemons */
-  uint32_t silence_ms, bodies_max, idle_max, frame_bytes_max, patience_ms;
-  int64_t silence_due_ms, orphans_due_ms; /* on the monotonic clock; orphans: 0 when none are known */
+  bool hello_received, in_handover, daemon_wants_write, usage_requested; /* held: between two daemons */
+  uint32_t heartbeat_timeout_ms, workloads_max, idle_max, frame_bytes_max, kill_timeout_ms;
+  int64_t heartbeat_deadline_ms, orphan_scan_due_ms; /* on the monotonic clock; orphans: 0 when none are known */
   uint64_t lease_armed_ns;
-  uint64_t orphans_reaped, orphans_counted; /* ever; and as of the last look for them */
+  uint64_t orphans_reaped, orphans_reaped_at_scan; /* ever; and as of the last look for them */
   struct slot *slots; /* SLOTS_PER_BODY for each of bodies_max */
   uint32_t slot_count, busy_count, idle_count;
 };
@@ -46,13 +46,13 @@ struct keeper {
 extern struct keeper keeper;
 
 /* Kills all that is below the keeper and exits. */
-_Noreturn void end_everything(int code);
-void watch(int operation, int fd, uint32_t events, uint32_t what);
-void tell(uint8_t type, uint64_t body, const void *payload, size_t size);
+_Noreturn void kill_all_and_exit(int code);
+void epoll_update(int operation, int fd, uint32_t events, uint32_t source);
+void send_to_daemon(uint8_t type, uint64_t workload, const void *payload, size_t size);
 
-struct slot *slot_of(uint64_t body);
+struct slot *slot_of(uint64_t workload);
 /* A warden for one more body: an idle one or a new one. NULL with errno set when there can be none. */
-struct slot *slot_take(uint64_t body);
+struct slot *slot_acquire(uint64_t workload);
 void slot_send(struct slot *slot, const struct frame *frame);
 void slot_flush(struct slot *slot);
 /* Kills the body by its warden, and by the keeper should the warden not manage in time. */
@@ -67,7 +67,7 @@ void slot_set_lease(struct slot *slot, const struct frame *frame);
 void slots_enforce_leases(void);
 void slots_reap(void);
 /* Ends the wardens that run nothing. */
-void slots_dismiss_idle(void);
+void slots_retire_idle(void);
 /* Whoever is a child of the keeper and no warden belongs to a body without one. */
 void slots_kill_orphans(void);
 

@@ -12,22 +12,22 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-bool terminal_open(uint16_t rows, uint16_t columns, int *ours, int *theirs) {
+bool terminal_open(uint16_t rows, uint16_t columns, int *master, int *slave) {
   char name[64];
-  *ours = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
-  if (*ours < 0 || grantpt(*ours) < 0 || unlockpt(*ours) < 0) return false;
-  if ((errno = ptsname_r(*ours, name, sizeof name)) != 0) return false;
-  set_nonblocking(*ours);
-  *theirs = open(name, O_RDWR | O_NOCTTY | O_CLOEXEC);
-  if (*theirs < 0 || !terminal_resize(*ours, rows, columns)) return false;
+  *master = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
+  if (*master < 0 || grantpt(*master) < 0 || unlockpt(*master) < 0) return false;
+  if ((errno = ptsname_r(*master, name, sizeof name)) != 0) return false;
+  set_nonblocking(*master);
+  *slave = open(name, O_RDWR | O_NOCTTY | O_CLOEXEC);
+  if (*slave < 0 || !terminal_resize(*master, rows, columns)) return false;
   /* For good; the terminal leaves the session by itself when our end of it is closed. */
   if (getsid(0) != getpid()) setsid();
   signal(SIGCHLD, SIG_DFL); /* the keeper did not want to hear of stops */
-  return ioctl(*theirs, TIOCSCTTY, 0) == 0;
+  return ioctl(*slave, TIOCSCTTY, 0) == 0;
 }
 
-bool terminal_resize(int ours, uint16_t rows, uint16_t columns) {
+bool terminal_resize(int master, uint16_t rows, uint16_t columns) {
   struct winsize size = {.ws_row = rows, .ws_col = columns};
   /* The kernel sends SIGWINCH to whoever is in the foreground; of a pipe it refuses this. */
-  return ioctl(ours, TIOCSWINSZ, &size) == 0;
+  return ioctl(master, TIOCSWINSZ, &size) == 0;
 }

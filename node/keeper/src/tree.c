@@ -24,7 +24,7 @@
 enum {
   /* A process in an uninterruptible call does not stop; after this many looks the rest goes on without it. */
   FREEZE_ROUNDS_MAX = 64,
-  LOOKS_AT_CHILDREN = 8,
+  CHILD_LIST_PASSES = 8,
   /* In the flags of /proc/PID/stat (PF_EXITING): it runs no code of its own any more. */
   FLAG_EXITING = 4,
 };
@@ -45,14 +45,14 @@ static bool parse_stat(char *text, struct process *process) {
                       &process->state, &parent, &flags, &utime, &stime, &cutime, &cstime, &rss);
   if (fields != 8) return false;
   process->parent = parent;
-  process->ending = flags & FLAG_EXITING;
+  process->exiting = flags & FLAG_EXITING;
   process->cpu_ticks = utime + stime + (uint64_t)cutime + (uint64_t)cstime;
   process->rss_pages = rss > 0 ? (uint64_t)rss : 0;
-  process->chosen = false;
+  process->selected = false;
   return true;
 }
 
-static int by_pid(const void *left, const void *right) {
+static int compare_pids(const void *left, const void *right) {
   pid_t a = ((const struct process *)left)->pid, b = ((const struct process *)right)->pid;
   return (a > b) - (a < b);
 }
@@ -90,7 +90,7 @@ size_t tree_scan(struct process **processes) {
     if (read_process(dirfd(proc), entry->d_name, &scanned[count])) count++;
   }
   closedir(proc);
-  qsort(scanned, count, sizeof *scanned, by_pid);
+  qsort(scanned, count, sizeof *scanned, compare_pids);
   *processes = scanned;
   return count;
 }
@@ -101,39 +101,39 @@ static bool contains(const pid_t *pids, size_t count, pid_t pid) {
   return false;
 }
 
-size_t tree_choose(struct process *processes, size_t count, pid_t root, const pid_t *spared, size_t spared_count) {
-  size_t chosen = 0;
-  bool again = true;
+size_t tree_select(struct process *processes, size_t count, pid_t root, const pid_t *excluded, size_t excluded_count) {
+  size_t selected = 0;
+  bool changed = true;
   /* Usually one pass: ids grow from parent to child. Another one where they have wrapped round. */
-  while (again) {
-    again = false;
+  while (changed) {
+    changed = false;
     for (size_t i = 0; i < count; i++) {
       struct process *process = &processes[i];
-      if (process->chosen || contains(spared, spared_count, process->pid)) continue;
+      if (process->selected || contains(excluded, excluded_count, process->pid)) continue;
       struct process key = {.pid = process->parent};
-      bool below = process->parent == root;
-      if (!below) {
-        struct process *parent = bsearch(&key, processes, count, sizeof key, by_pid);
-        below = parent && parent->chosen;
+      bool is_descendant = process->parent == root;
+      if (!is_descendant) {
+        struct process *parent = bsearch(&key, processes, count, sizeof key, compare_pids);
+        is_descendant = parent && parent->selected;
       }
-      if (below) {
-        process->chosen = true;
-        chosen++;
-        again = true;
+      if (is_descendant) {
+        process->selected = true;
+        selected++;
+        changed = true;
       }
     }
   }
-  return chosen;
+  return selected;
 }
 
 static bool is_dead(const struct process *process) { return process->state == 'Z' || process->state == 'X'; }
 
-static bool is_calm(const struct process *process) {
+static bool is_stopped_or_dead(const struct process *process) {
   return is_dead(process) || process->state == 'T' || process->state == 't';
 }
 
 /* Stops the children of root. Where the kernel keeps no such list the scan has to do. */
-static void stop_children(pid_t root, const pid_t *spared, size_t spared_count) {
+static void stop_children(pid_t root, const pid_t *excluded, size_t excluded_count) {
   char path[64], text[4096];
   snprintf(path, sizeof path, "/proc/%d/task/%d/children", root, root);
   int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -145,25 +145,25 @@ static void stop_children(pid_t root, const pid_t *spared, size_t spared_count) 
   /* Each id is followed by a space; one that was cut off is not. */
   for (char *end, *from = text; (end = strchr(from, ' ')); from = end + 1) {
     pid_t child = atoi(from);
-    if (child > 1 && !contains(spared, spared_count, child)) kill(child, SIGSTOP);
+    if (child > 1 && !contains(excluded, excluded_count, child)) kill(child, SIGSTOP);
   }
 }
 
 /* Leaves the last picture in *processes. */
-static size_t freeze(pid_t root, const pid_t *spared, size_t spared_count, struct process **processes) {
+static size_t freeze(pid_t root, const pid_t *excluded, size_t excluded_count, struct process **processes) {
   size_t count = 0;
   for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
-    for (int look = 0; look < LOOKS_AT_CHILDREN; look++) stop_children(root, spared, spared_count);
+    for (int pass = 0; pass < CHILD_LIST_PASSES; pass++) stop_children(root, excluded, excluded_count);
     count = tree_scan(processes);
-    tree_choose(*processes, count, root, spared, spared_count);
-    size_t awake = 0;
+    tree_select(*processes, count, root, excluded, excluded_count);
+    size_t running = 0;
     for (size_t i = 0; i < count; i++) {
       struct process *process = &(*processes)[i];
-      if (!process->chosen || is_calm(process)) continue;
+      if (!process->selected || is_stopped_or_dead(process)) continue;
       kill(process->pid, SIGSTOP);
-      awake++;
+      running++;
     }
-    if (awake == 0) break;
+    if (running == 0) break;
     /* A stop takes effect when the process next leaves the kernel. */
     struct timespec pause = {.tv_nsec = 200000};
     if (round > 0) nanosleep(&pause, NULL);
@@ -171,43 +171,43 @@ static size_t freeze(pid_t root, const pid_t *spared, size_t spared_count, struc
   return count;
 }
 
-uint32_t tree_count_children(pid_t root, pid_t without, bool *busy) {
+uint32_t tree_count_children(pid_t root, pid_t excluded, bool *busy) {
   struct process *processes;
   size_t count = tree_scan(&processes);
   uint32_t children = 0;
   *busy = false;
   for (size_t i = 0; i < count; i++) {
     struct process *process = &processes[i];
-    if (process->parent != root || process->pid == without || is_dead(process)) continue;
-    *busy |= process->ending || process->state == 'R' || process->state == 'D';
-    children += !process->ending;
+    if (process->parent != root || process->pid == excluded || is_dead(process)) continue;
+    *busy |= process->exiting || process->state == 'R' || process->state == 'D';
+    children += !process->exiting;
   }
   return children;
 }
 
-bool is_ending(pid_t pid) {
+bool is_exiting(pid_t pid) {
   char id[32];
   struct process process;
   int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (proc < 0) return false;
   snprintf(id, sizeof id, "%d", pid);
-  bool ending = !read_process(proc, id, &process) || is_dead(&process) || process.ending;
+  bool exiting = !read_process(proc, id, &process) || is_dead(&process) || process.exiting;
   close(proc);
-  return ending;
+  return exiting;
 }
 
-size_t tree_freeze(pid_t root, const pid_t *spared, size_t spared_count) {
+size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
-  size_t count = freeze(root, spared, spared_count, &processes), alive = 0;
-  for (size_t i = 0; i < count; i++) alive += processes[i].chosen && !is_dead(&processes[i]);
+  size_t count = freeze(root, excluded, excluded_count, &processes), alive = 0;
+  for (size_t i = 0; i < count; i++) alive += processes[i].selected && !is_dead(&processes[i]);
   return alive;
 }
 
-size_t tree_kill(pid_t root, const pid_t *spared, size_t spared_count) {
+size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count) {
   struct process *processes;
-  size_t count = freeze(root, spared, spared_count, &processes), alive = 0;
+  size_t count = freeze(root, excluded, excluded_count, &processes), alive = 0;
   for (size_t i = 0; i < count; i++) {
-    if (!processes[i].chosen || is_dead(&processes[i])) continue;
+    if (!processes[i].selected || is_dead(&processes[i])) continue;
     kill(processes[i].pid, SIGKILL);
     alive++;
   }
@@ -217,7 +217,7 @@ size_t tree_kill(pid_t root, const pid_t *spared, size_t spared_count) {
 void tree_signal(pid_t root, int number) {
   struct process *processes;
   size_t count = tree_scan(&processes);
-  tree_choose(processes, count, root, NULL, 0);
+  tree_select(processes, count, root, NULL, 0);
   for (size_t i = 0; i < count; i++)
-    if (processes[i].chosen && !is_dead(&processes[i])) kill(processes[i].pid, number);
+    if (processes[i].selected && !is_dead(&processes[i])) kill(processes[i].pid, number);
 }

@@ -32,14 +32,14 @@
 #include <unistd.h>
 
 enum {
-  SESSION_PATIENCE_MS = 10000, /* to close one may take this long */
+  SESSION_CLOSE_TIMEOUT_MS = 10000, /* to close one may take this long */
   AUTOGROUP_DELAY_MS = 15,  /* a shorter body is not worth the call */
   AUTOGROUP_RETRY_MS = 150, /* the kernel lets a user do it ten times a second in all */
   KILL_RETRY_MS = 5,
   KILL_RETRY_MS_MAX = 1000,
-  LAST_RESORT_MS = 100, /* after the lease; a home waits longer than that (its margin) */
-  FAREWELL_MS = 100,    /* helpers that end because their program has ended do so within this ... */
-  FAREWELLS_MAX = 10,   /* ... unless the processor is busy */
+  WATCHDOG_DELAY_MS = 100, /* after the lease; a home waits longer than that (its margin) */
+  GRACE_PERIOD_MS = 100,    /* helpers that end because their program has ended do so within this ... */
+  GRACE_PERIODS_MAX = 10,   /* ... unless the processor is busy */
 };
 
 struct output {
@@ -50,7 +50,7 @@ struct output {
 struct input {
   int fd;
   uint8_t stream;
-  bool open, ending; /* open: the body asked for it; ending: close once all is written */
+  bool open, closing; /* open: the body asked for it; ending: close once all is written */
   struct buffer bytes;
 };
 
@@ -58,17 +58,17 @@ static struct channel keeper;
 static size_t frame_bytes_max;
 static int signals = -1;
 
-static uint64_t body; /* 0: idle */
-static pid_t first_pid;
-static bool first_ended, childless, killing, frozen;
+static uint64_t workload; /* 0: idle */
+static pid_t main_pid;
+static bool main_exited, childless, killing, frozen;
 static bool has_terminal; /* its session is ours */
-static bool some_ended; /* since the last attempt to kill */
-static int first_status, farewells;
-static uint64_t heard;         /* bit n - 1: signal n was sent while the first process could hear it */
-static uint32_t ended_with_it; /* programs that it had started and that still ran when it had ended */
+static bool reaped_any; /* since the last attempt to kill */
+static int main_status, grace_periods;
+static uint64_t signals_sent;         /* bit n - 1: signal n was sent while the first process could hear it */
+static uint32_t leftovers_killed; /* programs that it had started and that still ran when it had ended */
 static pid_t session_holder; /* a child of ours that closes the session of its user; 0: there is none */
-static int session_hold = -1; /* it does so when this is closed */
-static int64_t session_due; /* when it should have */
+static int session_hold_fd = -1; /* it does so when this is closed */
+static int64_t session_deadline; /* when it should have */
 static struct rusage usage;
 static struct output outputs[3]; /* stdout, stderr, control */
 static struct input inputs[2];   /* stdin, control */
@@ -77,8 +77,8 @@ static int nice_value;
 static int64_t autogroup_due, kill_due; /* on the monotonic clock, in ms; 0: not due */
 static int kill_delay_ms;
 static int lease_timer = -1;
-static timer_t last_resort;
-static bool has_last_resort;
+static timer_t watchdog;
+static bool has_watchdog;
 
 static uint32_t *credit_of(const struct output *output) { return &credits[output->stream == STREAM_CONTROL]; }
 
@@ -87,8 +87,8 @@ static void close_fd(int *fd) {
   *fd = -1;
 }
 
-static _Noreturn void leave(int code) {
-  close_fd(&session_hold);
+static _Noreturn void kill_tree_and_exit(int code) {
+  close_fd(&session_hold_fd);
   /* The retries are for forks and orphans that a scan missed; what can't be killed is the keeper's. */
   for (int round = 0; round < 200; round++) {
     pid_t reaped;
@@ -101,78 +101,78 @@ static _Noreturn void leave(int code) {
 }
 
 static void flush(void) {
-  if (!channel_flush(&keeper)) leave(1);
+  if (!channel_flush(&keeper)) kill_tree_and_exit(1);
 }
 
 /* ---- the end of a body ---- */
 
-static void add_usage(const struct rusage *of_one) {
-  timeradd(&usage.ru_utime, &of_one->ru_utime, &usage.ru_utime);
-  timeradd(&usage.ru_stime, &of_one->ru_stime, &usage.ru_stime);
-  if (of_one->ru_maxrss > usage.ru_maxrss) usage.ru_maxrss = of_one->ru_maxrss;
+static void add_usage(const struct rusage *child_usage) {
+  timeradd(&usage.ru_utime, &child_usage->ru_utime, &usage.ru_utime);
+  timeradd(&usage.ru_stime, &child_usage->ru_stime, &usage.ru_stime);
+  if (child_usage->ru_maxrss > usage.ru_maxrss) usage.ru_maxrss = child_usage->ru_maxrss;
 }
 
 /* Nobody of its user's is left: its session ends. What does not close in time is killed like all else. */
-static void end_session(void) {
+static void close_session(void) {
   int64_t now = monotonic_ms();
-  if (session_hold >= 0) {
-    close_fd(&session_hold);
-    session_due = now + SESSION_PATIENCE_MS;
+  if (session_hold_fd >= 0) {
+    close_fd(&session_hold_fd);
+    session_deadline = now + SESSION_CLOSE_TIMEOUT_MS;
   }
-  if (now >= session_due) session_holder = 0;
+  if (now >= session_deadline) session_holder = 0;
 }
 
 static void start_killing(void) {
   size_t alive = tree_kill(getpid(), &session_holder, session_holder != 0);
-  if (session_holder && alive == 0) end_session();
+  if (session_holder && alive == 0) close_session();
   /* Patient only with what does not die (an uninterruptible call); what still forks is met again at once. */
-  if (!killing || some_ended) kill_delay_ms = KILL_RETRY_MS;
+  if (!killing || reaped_any) kill_delay_ms = KILL_RETRY_MS;
   killing = true;
-  some_ended = false;
+  reaped_any = false;
   kill_due = monotonic_ms() + kill_delay_ms;
   kill_delay_ms = kill_delay_ms * 2 > KILL_RETRY_MS_MAX ? KILL_RETRY_MS_MAX : kill_delay_ms * 2;
 }
 
 /* The program has ended. What only follows it is given a moment; whatever else it has started is ended. */
-static void end_the_rest(void) {
+static void kill_leftovers(void) {
   bool busy;
-  uint32_t left = tree_count_children(getpid(), session_holder, &busy);
-  if (session_holder && left == 0) {
-    end_session();
-    kill_due = session_holder ? session_due : monotonic_ms();
+  uint32_t remaining = tree_count_children(getpid(), session_holder, &busy);
+  if (session_holder && remaining == 0) {
+    close_session();
+    kill_due = session_holder ? session_deadline : monotonic_ms();
     return;
   }
-  if (busy && ++farewells < FAREWELLS_MAX) {
-    kill_due = monotonic_ms() + FAREWELL_MS;
+  if (busy && ++grace_periods < GRACE_PERIODS_MAX) {
+    kill_due = monotonic_ms() + GRACE_PERIOD_MS;
     return;
   }
-  ended_with_it = left;
+  leftovers_killed = remaining;
   start_killing();
 }
 
 /* ---- its lease ---- */
 
-static struct itimerspec moment(uint64_t ns) {
+static struct itimerspec one_shot_at(uint64_t ns) {
   return (struct itimerspec){.it_value = {(time_t)(ns / 1000000000u), (long)(ns % 1000000000u)}};
 }
 
 /* 0: it needs none. */
-static void set_lease(uint64_t boot_moment_ns) {
+static void set_lease(uint64_t expiry_boot_ns) {
   static bool armed;
-  if (!armed && !boot_moment_ns) return;
-  armed = boot_moment_ns;
-  struct itimerspec lapse = moment(boot_moment_ns);
-  timerfd_settime(lease_timer, TFD_TIMER_ABSTIME, &lapse, NULL);
-  if (!has_last_resort) return;
-  struct itimerspec end = moment(boot_moment_ns ? boot_moment_ns + LAST_RESORT_MS * 1000000u : 0);
-  timer_settime(last_resort, TIMER_ABSTIME, &end, NULL);
+  if (!armed && !expiry_boot_ns) return;
+  armed = expiry_boot_ns;
+  struct itimerspec expiry = one_shot_at(expiry_boot_ns);
+  timerfd_settime(lease_timer, TFD_TIMER_ABSTIME, &expiry, NULL);
+  if (!has_watchdog) return;
+  struct itimerspec watchdog_expiry = one_shot_at(expiry_boot_ns ? expiry_boot_ns + WATCHDOG_DELAY_MS * 1000000u : 0);
+  timer_settime(watchdog, TIMER_ABSTIME, &watchdog_expiry, NULL);
 }
 
-static void lease_lapsed(void) {
-  uint64_t times;
-  if (read(lease_timer, &times, sizeof times) != sizeof times || !body) return;
+static void check_lease_timer(void) {
+  uint64_t expirations;
+  if (read(lease_timer, &expirations, sizeof expirations) != sizeof expirations || !workload) return;
   set_lease(0); /* it is awake: the last resort would cut off the killing */
-  channel_send(&keeper, LEASE_LAPSED, body, NULL, 0);
+  channel_send(&keeper, LEASE_EXPIRED, workload, NULL, 0);
   start_killing();
 }
 
@@ -180,18 +180,18 @@ static uint64_t microseconds(struct timeval time) { return (uint64_t)time.tv_sec
 
 static void report_exit(void) {
   uint8_t report[44];
-  bool signalled = WIFSIGNALED(first_status);
+  bool signalled = WIFSIGNALED(main_status);
   put_u32(report, signalled ? 1 : 0);
-  put_u32(report + 4, (uint32_t)(signalled ? WTERMSIG(first_status) : WEXITSTATUS(first_status)));
+  put_u32(report + 4, (uint32_t)(signalled ? WTERMSIG(main_status) : WEXITSTATUS(main_status)));
   put_u64(report + 8, microseconds(usage.ru_utime));
   put_u64(report + 16, microseconds(usage.ru_stime));
   put_u64(report + 24, (uint64_t)usage.ru_maxrss * 1024);
-  put_u64(report + 32, heard);
-  put_u32(report + 40, ended_with_it);
-  channel_send(&keeper, EXITED, body, report, sizeof report);
+  put_u64(report + 32, signals_sent);
+  put_u32(report + 40, leftovers_killed);
+  channel_send(&keeper, EXITED, workload, report, sizeof report);
 }
 
-static void forget_body(void) {
+static void reset_workload(void) {
   for (size_t i = 0; i < 3; i++) close_fd(&outputs[i].fd);
   for (size_t i = 0; i < 2; i++) {
     close_fd(&inputs[i].fd);
@@ -200,13 +200,13 @@ static void forget_body(void) {
   }
   /* What lowered the group of a body in our session lowered us. */
   autogroup_due = has_terminal && nice_value > 0 ? monotonic_ms() : 0;
-  body = 0;
-  first_pid = 0;
+  workload = 0;
+  main_pid = 0;
   nice_value = 0;
   has_terminal = false;
   kill_due = 0;
   session_holder = 0;
-  close_fd(&session_hold);
+  close_fd(&session_hold_fd);
   set_lease(0);
 }
 
@@ -218,46 +218,46 @@ static bool forward_output(struct output *output) {
   size_t size = *credit < CHUNK_BYTES ? *credit : CHUNK_BYTES;
   /* Straight into the frame: header and stream first, taken back if nothing comes. */
   struct buffer *out = &keeper.out;
-  size_t before = buffer_size(out);
-  channel_header(&keeper, OUTPUT, body, 1 + size);
+  size_t frame_offset = buffer_size(out);
+  channel_header(&keeper, OUTPUT, workload, 1 + size);
   buffer_append(out, &output->stream, 1);
-  ssize_t got = read(output->fd, buffer_room(out, size), size);
-  if (got > 0) {
-    out->end += (size_t)got;
-    put_u32(out->bytes + out->start + before, (uint32_t)(1 + got));
-    *credit -= (uint32_t)got;
+  ssize_t received = read(output->fd, buffer_reserve(out, size), size);
+  if (received > 0) {
+    out->end += (size_t)received;
+    put_u32(out->bytes + out->start + frame_offset, (uint32_t)(1 + received));
+    *credit -= (uint32_t)received;
     return true;
   }
-  out->end = out->start + before;
-  if (got == 0 || (errno != EAGAIN && errno != EINTR)) close_fd(&output->fd);
+  out->end = out->start + frame_offset;
+  if (received == 0 || (errno != EAGAIN && errno != EINTR)) close_fd(&output->fd);
   return false;
 }
 
-static void grant_room(const struct input *input, size_t size) {
+static void acknowledge_input(const struct input *input, size_t size) {
   uint8_t payload[5];
   payload[0] = input->stream;
   put_u32(payload + 1, (uint32_t)size);
-  channel_send(&keeper, ROOM, body, payload, sizeof payload);
+  channel_send(&keeper, INPUT_ACK, workload, payload, sizeof payload);
 }
 
-static void feed(struct input *input) {
-  size_t held = buffer_size(&input->bytes);
-  if (input->fd >= 0 && held > 0) {
-    ssize_t put = write(input->fd, input->bytes.bytes + input->bytes.start, held);
-    if (put > 0) {
-      buffer_consume(&input->bytes, (size_t)put);
-      grant_room(input, (size_t)put);
-    } else if (put < 0 && errno != EAGAIN && errno != EINTR) {
+static void write_input(struct input *input) {
+  size_t buffered = buffer_size(&input->bytes);
+  if (input->fd >= 0 && buffered > 0) {
+    ssize_t written = write(input->fd, input->bytes.bytes + input->bytes.start, buffered);
+    if (written > 0) {
+      buffer_consume(&input->bytes, (size_t)written);
+      acknowledge_input(input, (size_t)written);
+    } else if (written < 0 && errno != EAGAIN && errno != EINTR) {
       close_fd(&input->fd); /* the body has closed its end */
     }
   }
-  held = buffer_size(&input->bytes);
-  if (input->fd < 0 && held > 0) {
+  buffered = buffer_size(&input->bytes);
+  if (input->fd < 0 && buffered > 0) {
     /* Nobody will read it; the sender must not wait for room for ever. */
-    grant_room(input, held);
-    buffer_consume(&input->bytes, held);
+    acknowledge_input(input, buffered);
+    buffer_consume(&input->bytes, buffered);
   }
-  if (input->ending && buffer_size(&input->bytes) == 0) close_fd(&input->fd);
+  if (input->closing && buffer_size(&input->bytes) == 0) close_fd(&input->fd);
 }
 
 /*
@@ -268,10 +268,10 @@ static void drain_and_report(void) {
   for (size_t i = 0; i < 3; i++) {
     struct output *output = &outputs[i];
     while (output->fd >= 0) {
-      int waiting = 0;
+      int unread = 0;
       if (*credit_of(output) > 0) {
         if (!forward_output(output)) close_fd(&output->fd);
-      } else if (ioctl(output->fd, FIONREAD, &waiting) == 0 && waiting > 0) {
+      } else if (ioctl(output->fd, FIONREAD, &unread) == 0 && unread > 0) {
         return;
       } else {
         close_fd(&output->fd);
@@ -279,101 +279,101 @@ static void drain_and_report(void) {
     }
   }
   report_exit();
-  forget_body();
+  reset_workload();
 }
 
 /* After what it wrote before: whoever sits at its terminal gets another one back. */
 static void report_stop(void) {
   for (size_t i = 0; i < 2; i++)
     while (outputs[i].fd >= 0 && *credit_of(&outputs[i]) > 0 && forward_output(&outputs[i])) continue;
-  channel_send(&keeper, STOPPED, body, NULL, 0);
+  channel_send(&keeper, STOPPED, workload, NULL, 0);
 }
 
 static void reap(void) {
   while (true) {
     int status;
-    struct rusage of_one;
-    pid_t pid = wait4(-1, &status, WNOHANG | (has_terminal ? WUNTRACED : 0), &of_one);
+    struct rusage child_usage;
+    pid_t pid = wait4(-1, &status, WNOHANG | (has_terminal ? WUNTRACED : 0), &child_usage);
     if (pid == 0) break;
     if (pid < 0) {
       childless = errno == ECHILD;
       break;
     }
     if (WIFSTOPPED(status)) {
-      if (pid == first_pid && !frozen && !killing) report_stop();
+      if (pid == main_pid && !frozen && !killing) report_stop();
       continue;
     }
     if (pid == session_holder) {
       session_holder = 0;
       continue;
     }
-    add_usage(&of_one);
-    some_ended = true;
-    if (pid != first_pid) continue;
-    first_ended = true;
-    first_status = status;
+    add_usage(&child_usage);
+    reaped_any = true;
+    if (pid != main_pid) continue;
+    main_exited = true;
+    main_status = status;
   }
-  if (first_ended && !childless && !killing && !kill_due) kill_due = monotonic_ms() + (session_holder ? 0 : FAREWELL_MS);
+  if (main_exited && !childless && !killing && !kill_due) kill_due = monotonic_ms() + (session_holder ? 0 : GRACE_PERIOD_MS);
 }
 
 /* ---- starting a body ---- */
 
-static void refuse(uint64_t refused, const struct failure *failure) {
+static void refuse_spawn(uint64_t workload_id, const struct failure *failure) {
   uint8_t payload[8 + 128];
-  const char *text = *failure->why ? failure->why : strerror(failure->error);
+  const char *text = *failure->reason ? failure->reason : strerror(failure->error);
   size_t size = strnlen(text, 128);
   put_u32(payload, (uint32_t)failure->stage);
   put_u32(payload + 4, (uint32_t)failure->error);
   memcpy(payload + 8, text, size);
-  channel_send(&keeper, REFUSED, refused, payload, 8 + size);
+  channel_send(&keeper, REFUSED, workload_id, payload, 8 + size);
 }
 
 /* One pipe: the end for the body goes to *theirs, ours is non-blocking. */
-static bool open_pipe(int *ours, int *theirs, bool body_reads) {
+static bool open_pipe(int *warden_fd, int *child_fd, bool workload_reads) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) < 0) return false;
-  *ours = ends[body_reads ? 1 : 0];
-  *theirs = ends[body_reads ? 0 : 1];
-  set_nonblocking(*ours);
+  *warden_fd = ends[workload_reads ? 1 : 0];
+  *child_fd = ends[workload_reads ? 0 : 1];
+  set_nonblocking(*warden_fd);
   return true;
 }
 
 /* What the body writes to its terminal comes as stdout; its end is for stdin as well. */
-static bool open_terminal(const struct spawn *spawn, int theirs[5]) {
-  if (!terminal_open(spawn->rows, spawn->columns, &outputs[0].fd, &theirs[0])) return false;
+static bool open_terminal(const struct spawn *spawn, int child_fds[5]) {
+  if (!terminal_open(spawn->rows, spawn->columns, &outputs[0].fd, &child_fds[0])) return false;
   inputs[0].fd = fcntl(outputs[0].fd, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
-  theirs[1] = fcntl(theirs[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
-  if (inputs[0].fd < 0 || theirs[1] < 0) return false;
-  if (spawn->flags & SPAWN_STDERR_APART) return open_pipe(&outputs[1].fd, &theirs[2], false);
-  theirs[2] = fcntl(theirs[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
-  return theirs[2] >= 0;
+  child_fds[1] = fcntl(child_fds[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
+  if (inputs[0].fd < 0 || child_fds[1] < 0) return false;
+  if (spawn->flags & SPAWN_SEPARATE_STDERR) return open_pipe(&outputs[1].fd, &child_fds[2], false);
+  child_fds[2] = fcntl(child_fds[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
+  return child_fds[2] >= 0;
 }
 
-static bool open_streams(const struct spawn *spawn, int theirs[5]) {
+static bool open_streams(const struct spawn *spawn, int child_fds[5]) {
   bool opened = spawn->flags & SPAWN_TERMINAL
-                    ? open_terminal(spawn, theirs)
-                    : open_pipe(&outputs[0].fd, &theirs[1], false) && open_pipe(&outputs[1].fd, &theirs[2], false);
+                    ? open_terminal(spawn, child_fds)
+                    : open_pipe(&outputs[0].fd, &child_fds[1], false) && open_pipe(&outputs[1].fd, &child_fds[2], false);
   if (opened && (spawn->flags & (SPAWN_STDIN_PIPE | SPAWN_TERMINAL)) == SPAWN_STDIN_PIPE)
-    opened = open_pipe(&inputs[0].fd, &theirs[0], true);
+    opened = open_pipe(&inputs[0].fd, &child_fds[0], true);
   if (opened && spawn->flags & SPAWN_CONTROL)
-    opened = open_pipe(&inputs[1].fd, &theirs[3], true) && open_pipe(&outputs[2].fd, &theirs[4], false);
+    opened = open_pipe(&inputs[1].fd, &child_fds[3], true) && open_pipe(&outputs[2].fd, &child_fds[4], false);
   return opened;
 }
 
 /* Whoever opens /dev/stderr opens the pipe anew, and needs the right to. */
-static void give_streams(const int theirs[5], const struct identity *to) {
-  for (size_t i = 0; to->is_other && i < 5; i++)
-    if (theirs[i] >= 0 && fchown(theirs[i], to->user, (gid_t)-1) < 0) complain("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
+static void chown_streams(const int child_fds[5], const struct identity *owner) {
+  for (size_t i = 0; owner->switches_user && i < 5; i++)
+    if (child_fds[i] >= 0 && fchown(child_fds[i], owner->user, (gid_t)-1) < 0) log_error("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
 }
 
-static void start(const struct frame *frame) {
+static void handle_spawn(const struct frame *frame) {
   struct spawn spawn;
-  if (!spawn_parse(frame->payload, frame->size, true, &spawn)) leave(2);
-  body = frame->body;
-  first_ended = childless = killing = frozen = false;
-  heard = 0;
-  ended_with_it = 0;
-  farewells = 0;
+  if (!spawn_parse(frame->payload, frame->size, true, &spawn)) kill_tree_and_exit(2);
+  workload = frame->workload;
+  main_exited = childless = killing = frozen = false;
+  signals_sent = 0;
+  leftovers_killed = 0;
+  grace_periods = 0;
   has_terminal = spawn.flags & SPAWN_TERMINAL;
   usage = (struct rusage){0};
   credits[0] = spawn.output_credit;
@@ -383,37 +383,37 @@ static void start(const struct frame *frame) {
   inputs[0] = (struct input){.fd = -1, .stream = STREAM_STDIN, .open = spawn.flags & (SPAWN_STDIN_PIPE | SPAWN_TERMINAL)};
   inputs[1] = (struct input){.fd = -1, .stream = STREAM_CONTROL, .open = spawn.flags & SPAWN_CONTROL};
 
-  int theirs[5] = {-1, -1, -1, -1, -1};
+  int child_fds[5] = {-1, -1, -1, -1, -1};
   struct failure failure = {0};
   pid_t pid = -1;
-  if (open_streams(&spawn, theirs)) {
-    give_streams(theirs, &spawn.identity);
-    pid = session_is_wanted(&spawn) ? session_start(frame, &spawn, theirs, &session_holder, &session_hold, &failure) : body_start(&spawn, theirs, &failure);
+  if (open_streams(&spawn, child_fds)) {
+    chown_streams(child_fds, &spawn.identity);
+    pid = session_is_required(&spawn) ? session_start(frame, &spawn, child_fds, &session_holder, &session_hold_fd, &failure) : workload_start(&spawn, child_fds, &failure);
   } else {
     failure = (struct failure){.stage = STAGE_FORK, .error = errno};
   }
-  for (size_t i = 0; i < 5; i++) close_fd(&theirs[i]);
+  for (size_t i = 0; i < 5; i++) close_fd(&child_fds[i]);
   spawn_free(&spawn);
   if (failure.stage) {
     if (pid > 0) waitpid(pid, NULL, 0);
-    refuse(body, &failure);
-    forget_body();
+    refuse_spawn(workload, &failure);
+    reset_workload();
     return;
   }
-  first_pid = pid;
+  main_pid = pid;
   if (nice_value > 0) autogroup_due = monotonic_ms() + AUTOGROUP_DELAY_MS;
   uint8_t payload[4];
   put_u32(payload, (uint32_t)pid);
-  channel_send(&keeper, STARTED, body, payload, sizeof payload);
+  channel_send(&keeper, STARTED, workload, payload, sizeof payload);
 }
 
 /*
  * setsid gave the body a scheduling group of its own, within which alone nice counts: against the
  * daemon only the value of the group does. Without a body it is ours.
  */
-static void lower_autogroup(void) {
+static void set_autogroup_nice(void) {
   char path[64], value[16];
-  snprintf(path, sizeof path, "/proc/%d/autogroup", first_pid ? first_pid : getpid());
+  snprintf(path, sizeof path, "/proc/%d/autogroup", main_pid ? main_pid : getpid());
   int size = snprintf(value, sizeof value, "%d", nice_value);
   autogroup_due = 0;
   int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -431,13 +431,13 @@ static struct input *input_of(uint8_t stream) {
 
 static void accept_input(const struct frame *frame) {
   struct input *input = input_of(frame->payload[0]);
-  if (!input || input->ending) return;
+  if (!input || input->closing) return;
   if (buffer_size(&input->bytes) + frame->size - 1 > INPUT_WINDOW_BYTES) {
-    complain("mosd-keeper: input for workload %llu exceeds the flow-control window", (unsigned long long)body);
-    leave(2);
+    log_error("mosd-keeper: input for workload %llu exceeds the flow-control window", (unsigned long long)workload);
+    kill_tree_and_exit(2);
   }
   buffer_append(&input->bytes, frame->payload + 1, frame->size - 1);
-  feed(input);
+  write_input(input);
 }
 
 /* Input ends after what was sent. Who writes what nobody reads learns it as from any pipe; a terminal stays. */
@@ -448,36 +448,36 @@ static void end_stream(uint8_t stream) {
   }
   struct input *input = input_of(stream);
   if (!input) return;
-  input->ending = true;
-  feed(input);
+  input->closing = true;
+  write_input(input);
 }
 
 static void add_credit(const struct frame *frame) {
   uint32_t *credit = &credits[frame->payload[0] == STREAM_CONTROL];
-  uint32_t more = get_u32(frame->payload + 1);
-  *credit = more > CREDIT_BYTES_MAX - *credit ? CREDIT_BYTES_MAX : *credit + more;
+  uint32_t increment = get_u32(frame->payload + 1);
+  *credit = increment > CREDIT_BYTES_MAX - *credit ? CREDIT_BYTES_MAX : *credit + increment;
 }
 
 /* Who has ended, or is about to, does so by itself, whatever it is sent now. */
-static void note_signal(int number) {
-  if (!first_ended && !is_ending(first_pid)) heard |= (uint64_t)1 << (number - 1);
+static void record_signal(int number) {
+  if (!main_exited && !is_exiting(main_pid)) signals_sent |= (uint64_t)1 << (number - 1);
 }
 
 static void send_signal(const struct frame *frame) {
   int number = frame->payload[0];
-  note_signal(number);
+  record_signal(number);
   if (frame->payload[1] == SCOPE_TREE)
     tree_signal(getpid(), number);
-  else if (!first_ended)
-    kill(-first_pid, number);
+  else if (!main_exited)
+    kill(-main_pid, number);
 }
 
-static void handle(const struct frame *frame) {
+static void handle_frame(const struct frame *frame) {
   if (frame->type == SPAWN) {
-    start(frame);
+    handle_spawn(frame);
     return;
   }
-  if (frame->body != body || body == 0) return; /* meant for one that has just ended */
+  if (frame->workload != workload || workload == 0) return; /* meant for one that has just ended */
   switch (frame->type) {
     case CREDIT: add_credit(frame); break;
     case INPUT: accept_input(frame); break;
@@ -487,46 +487,46 @@ static void handle(const struct frame *frame) {
     case FREEZE:
       frozen = true;
       tree_freeze(getpid(), NULL, 0);
-      channel_send(&keeper, FROZEN, body, NULL, 0);
+      channel_send(&keeper, FROZEN, workload, NULL, 0);
       break;
     case THAW:
       frozen = false;
       tree_signal(getpid(), SIGCONT);
       break;
     case KILL:
-      lease_lapsed(); /* if that is the reason: before the last resort can cut off the killing */
-      note_signal(SIGKILL);
+      check_lease_timer(); /* if that is the reason: before the last resort can cut off the killing */
+      record_signal(SIGKILL);
       start_killing();
       break;
     case SET_LEASE: set_lease(get_u64(frame->payload)); break;
-    default: leave(2);
+    default: kill_tree_and_exit(2);
   }
 }
 
-static void hear_keeper(void) {
+static void read_from_keeper(void) {
   enum fill fill = channel_fill(&keeper);
-  if (fill == FILL_END) leave(0);
-  if (fill == FILL_NOTHING) return;
+  if (fill == FILL_EOF) kill_tree_and_exit(0);
+  if (fill == FILL_AGAIN) return;
   struct frame frame;
-  int got;
-  while ((got = channel_next(&keeper, &frame, frame_bytes_max)) == 1) {
-    handle(&frame);
+  int result;
+  while ((result = channel_next(&keeper, &frame, frame_bytes_max)) == 1) {
+    handle_frame(&frame);
     buffer_consume(&keeper.in, HEADER_BYTES + frame.size);
   }
-  if (got < 0) leave(2);
+  if (result < 0) kill_tree_and_exit(2);
 }
 
-static void hear_signals(void) {
+static void read_signals(void) {
   struct signalfd_siginfo infos[4];
   ssize_t size = read(signals, infos, sizeof infos);
   for (ssize_t i = 0; i < size / (ssize_t)sizeof *infos; i++)
-    if (infos[i].ssi_signo == SIGTERM) leave(0);
-  if (body) reap();
+    if (infos[i].ssi_signo == SIGTERM) kill_tree_and_exit(0);
+  if (workload) reap();
 }
 
 /* ---- the loop ---- */
 
-static void prepare(int fd, pid_t keeper_pid) {
+static void initialize(int fd, pid_t keeper_pid) {
   prctl(PR_SET_NAME, "mosd-warden");
   prctl(PR_SET_PDEATHSIG, SIGTERM);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -546,8 +546,8 @@ static void prepare(int fd, pid_t keeper_pid) {
   lease_timer = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
   if (signals < 0 || lease_timer < 0) _exit(4);
   /* Needs nobody to run; without it only a warden that is stopped together with its keeper outlives a lease. */
-  struct sigevent kill_itself = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
-  has_last_resort = timer_create(CLOCK_BOOTTIME, &kill_itself, &last_resort) == 0;
+  struct sigevent kill_self = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
+  has_watchdog = timer_create(CLOCK_BOOTTIME, &kill_self, &watchdog) == 0;
   keeper = (struct channel){.in_fd = fd, .out_fd = fd};
   outputs[0] = (struct output){-1, STREAM_STDOUT};
   outputs[1] = (struct output){-1, STREAM_STDERR};
@@ -559,20 +559,20 @@ static int timeout_ms(void) {
   int64_t due = autogroup_due;
   if (kill_due && (!due || kill_due < due)) due = kill_due;
   if (!due) return -1;
-  int64_t left = due - monotonic_ms();
-  return left < 0 ? 0 : (int)left;
+  int64_t remaining = due - monotonic_ms();
+  return remaining < 0 ? 0 : (int)remaining;
 }
 
 static void run_timers(void) {
   if (!autogroup_due && !kill_due) return;
   int64_t now = monotonic_ms();
-  if (autogroup_due && now >= autogroup_due) lower_autogroup();
-  if (kill_due && now >= kill_due) killing ? start_killing() : end_the_rest();
+  if (autogroup_due && now >= autogroup_due) set_autogroup_nice();
+  if (kill_due && now >= kill_due) killing ? start_killing() : kill_leftovers();
 }
 
 _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
   frame_bytes_max = size_max;
-  prepare(fd, keeper_pid);
+  initialize(fd, keeper_pid);
   while (true) {
     /* Watched only while something can be done: a descriptor of -1 is skipped. */
     struct pollfd polled[8] = {{.fd = fd, .events = (short)(POLLIN | (buffer_size(&keeper.out) ? POLLOUT : 0))},
@@ -582,17 +582,17 @@ _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
     for (size_t i = 0; i < 2; i++)
       polled[5 + i] = (struct pollfd){.fd = buffer_size(&inputs[i].bytes) ? inputs[i].fd : -1, .events = POLLOUT};
     polled[7] = (struct pollfd){.fd = lease_timer, .events = POLLIN};
-    if (poll(polled, 8, timeout_ms()) < 0 && errno != EINTR) leave(4);
+    if (poll(polled, 8, timeout_ms()) < 0 && errno != EINTR) kill_tree_and_exit(4);
 
     for (size_t i = 0; i < 3; i++)
       if (polled[2 + i].revents && outputs[i].fd >= 0) forward_output(&outputs[i]);
     for (size_t i = 0; i < 2; i++)
-      if (polled[5 + i].revents) feed(&inputs[i]);
-    if (polled[0].revents & (POLLIN | POLLHUP | POLLERR)) hear_keeper();
-    if (polled[1].revents) hear_signals();
-    if (polled[7].revents) lease_lapsed();
+      if (polled[5 + i].revents) write_input(&inputs[i]);
+    if (polled[0].revents & (POLLIN | POLLHUP | POLLERR)) read_from_keeper();
+    if (polled[1].revents) read_signals();
+    if (polled[7].revents) check_lease_timer();
     run_timers();
-    if (body && first_ended && childless) drain_and_report();
+    if (workload && main_exited && childless) drain_and_report();
     flush();
   }
 }

@@ -21,16 +21,16 @@ enum { FIXED_BYTES = 34, LIMIT_BYTES = 9, LIMITS_MAX = 16, SPARE_ARGUMENTS = 1 }
 
 static char *next_string(char **cursor, char *end) {
   char *string = *cursor;
-  char *zero = string < end ? memchr(string, 0, (size_t)(end - string)) : NULL;
-  if (!zero) return NULL;
-  *cursor = zero + 1;
+  char *terminator = string < end ? memchr(string, 0, (size_t)(end - string)) : NULL;
+  if (!terminator) return NULL;
+  *cursor = terminator + 1;
   return string;
 }
 
 /* Takes a variable, named with its "=", out of the body's environment; NULL when it is not there. */
-static const char *take_variable(struct spawn *spawn, const char *name) {
+static const char *extract_variable(struct spawn *spawn, const char *name) {
   size_t size = strlen(name);
-  char **variable = spawn->variables;
+  char **variable = spawn->environment;
   while (*variable && strncmp(*variable, name, size) != 0) variable++;
   if (!*variable) return NULL;
   const char *value = *variable + size;
@@ -39,16 +39,16 @@ static const char *take_variable(struct spawn *spawn, const char *name) {
 }
 
 /* Whoever it is says only the daemon: what a job has among its variables names nobody. */
-static void take_identity(struct spawn *spawn) {
+static void extract_identity(struct spawn *spawn) {
   for (uint32_t i = 0; i < spawn->limit_count; i++) {
     const uint8_t *limit = spawn->limits + (size_t)i * LIMIT_BYTES;
     if (limit[0] == LIMIT_USER) spawn->identity.user = (uid_t)get_u64(limit + 1);
     if (limit[0] == LIMIT_GROUP) spawn->identity.group = (gid_t)get_u64(limit + 1);
-    spawn->identity.is_other |= limit[0] == LIMIT_USER;
+    spawn->identity.switches_user |= limit[0] == LIMIT_USER;
   }
-  if (!spawn->identity.is_other) return;
-  spawn->identity.groups = take_variable(spawn, "MOSEY_GROUPS=");
-  spawn->session = take_variable(spawn, "MOSEY_SESSION=");
+  if (!spawn->identity.switches_user) return;
+  spawn->identity.groups = extract_variable(spawn, "MOSEY_GROUPS=");
+  spawn->session = extract_variable(spawn, "MOSEY_SESSION=");
 }
 
 bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn *spawn) {
@@ -84,7 +84,7 @@ bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn 
     if (!vectors) return false;
     spawn->memory = vectors;
     spawn->arguments = vectors + SPARE_ARGUMENTS;
-    spawn->variables = spawn->arguments + spawn->argument_count + 1;
+    spawn->environment = spawn->arguments + spawn->argument_count + 1;
   }
   for (uint32_t i = 0; i < spawn->argument_count + spawn->variable_count; i++) {
     char *string = next_string(&cursor, end);
@@ -96,16 +96,16 @@ bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn 
     if (i < spawn->argument_count)
       spawn->arguments[i] = string;
     else
-      spawn->variables[i - spawn->argument_count] = string;
+      spawn->environment[i - spawn->argument_count] = string;
   }
   if (cursor == end) {
     if (!fill_vectors) return true;
-    take_identity(spawn);
-    spawn->umask = take_variable(spawn, "MOSEY_UMASK=");
-    spawn->soft_limits = take_variable(spawn, "MOSEY_LIMITS=");
-    spawn->output = take_variable(spawn, "MOSEY_STDOUT=");
-    spawn->error = take_variable(spawn, "MOSEY_STDERR=");
-    spawn->cgroup = take_variable(spawn, "MOSEY_CGROUP=");
+    extract_identity(spawn);
+    spawn->umask = extract_variable(spawn, "MOSEY_UMASK=");
+    spawn->soft_limits = extract_variable(spawn, "MOSEY_LIMITS=");
+    spawn->output = extract_variable(spawn, "MOSEY_STDOUT=");
+    spawn->error = extract_variable(spawn, "MOSEY_STDERR=");
+    spawn->cgroup = extract_variable(spawn, "MOSEY_CGROUP=");
     return true;
   }
   spawn_free(spawn);
@@ -118,7 +118,7 @@ void spawn_free(struct spawn *spawn) {
 }
 
 static const char *search_path(const struct spawn *spawn) {
-  for (char **variable = spawn->variables; *variable; variable++)
+  for (char **variable = spawn->environment; *variable; variable++)
     if (strncmp(*variable, "PATH=", 5) == 0) return *variable + 5;
   return "/usr/local/bin:/usr/bin:/bin";
 }
@@ -165,12 +165,12 @@ static void open_output(const char *path, int target) {
 
 /* Returns only if it failed. A text without "#!" is given to the shell, as execvp(3) does. */
 static void execute_file(const struct spawn *spawn, const char *path) {
-  execve(path, spawn->arguments, spawn->variables);
+  execve(path, spawn->arguments, spawn->environment);
   if (errno != ENOEXEC) return;
   char **arguments = spawn->arguments - SPARE_ARGUMENTS;
   arguments[0] = (char *)"/bin/sh";
   arguments[1] = (char *)path;
-  execve("/bin/sh", arguments, spawn->variables);
+  execve("/bin/sh", arguments, spawn->environment);
 }
 
 /* Looks in the PATH of the body, not in the keeper's; returns the errno that tells most. */
@@ -181,11 +181,11 @@ static int execute(const struct spawn *spawn) {
     return errno;
   }
   int error = ENOENT;
-  const char *element = search_path(spawn);
+  const char *path_entry = search_path(spawn);
   while (true) {
-    size_t size = strcspn(element, ":");
+    size_t size = strcspn(path_entry, ":");
     char path[PATH_MAX];
-    int needed = size ? snprintf(path, sizeof path, "%.*s/%s", (int)size, element, name)
+    int needed = size ? snprintf(path, sizeof path, "%.*s/%s", (int)size, path_entry, name)
                       : snprintf(path, sizeof path, "%s", name);
     if (needed < (int)sizeof path) {
       execute_file(spawn, path);
@@ -194,8 +194,8 @@ static int execute(const struct spawn *spawn) {
       else if (errno != ENOENT && errno != ENOTDIR)
         return errno;
     }
-    if (!element[size]) return error;
-    element += size + 1;
+    if (!path_entry[size]) return error;
+    path_entry += size + 1;
   }
 }
 
@@ -216,24 +216,24 @@ static int apply_limits(const struct spawn *spawn, volatile struct failure *fail
 }
 
 /* What the kernel refuses stays as it was. */
-static void tell_kernel(const char *path, const char *text) {
+static void write_kernel_file(const char *path, const char *text) {
   int fd = open(path, O_WRONLY | O_CLOEXEC);
   if (fd < 0) return;
-  ssize_t told = write(fd, text, strlen(text));
-  (void)told;
+  ssize_t written = write(fd, text, strlen(text));
+  (void)written;
   close(fd);
 }
 
 /* When memory runs out the kernel is to take a guest, not what its machine is for. */
-static void step_forward(void) { tell_kernel("/proc/self/oom_score_adj", OOM_SCORE); }
+static void raise_oom_score(void) { write_kernel_file("/proc/self/oom_score_adj", OOM_SCORE); }
 
 /* Before it has memory of its own, so that all of that is counted there. */
 static void join_cgroup(const char *cgroup) {
   char path[PATH_MAX];
-  if (cgroup && snprintf(path, sizeof path, "%s/cgroup.procs", cgroup) < (int)sizeof path) tell_kernel(path, "0");
+  if (cgroup && snprintf(path, sizeof path, "%s/cgroup.procs", cgroup) < (int)sizeof path) write_kernel_file(path, "0");
 }
 
-void body_settle(const struct spawn *spawn) {
+void workload_prepare(const struct spawn *spawn) {
   /*
    * With a terminal it is a job of the warden's session, as of a shell's: the kernel drops the stop of a group that
    * nobody of its session could let go on.
@@ -243,14 +243,14 @@ void body_settle(const struct spawn *spawn) {
   else
     setsid();
   if (spawn->nice) setpriority(PRIO_PROCESS, 0, spawn->nice);
-  step_forward();
+  raise_oom_score();
 }
 
 /* Before this nothing was opened that its user has named. */
-static int enter(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure) {
+static int setup_and_exec(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure) {
   bool has_terminal = spawn->flags & SPAWN_TERMINAL;
   join_cgroup(spawn->cgroup); /* a session may have moved it elsewhere */
-  int error = identity_take(&spawn->identity);
+  int error = identity_switch(&spawn->identity);
   if (error) return fail_with(STAGE_USER, error, failure);
   prctl(PR_SET_PDEATHSIG, SIGKILL); /* another user would not keep it */
   if (getppid() != warden) return fail_with(STAGE_FORK, ESRCH, failure);
@@ -278,25 +278,25 @@ static int enter(const struct spawn *spawn, const int fds[5], pid_t warden, vola
   return fail_with(STAGE_EXEC, execute(spawn), failure);
 }
 
-void body_enter(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure) {
-  enter(spawn, fds, warden, failure);
+void workload_exec(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure) {
+  setup_and_exec(spawn, fds, warden, failure);
 }
 
 /* The child runs in the memory of the warden, which waits: it may change nothing but what it says of its failure. */
-__attribute__((noinline)) pid_t body_start(const struct spawn *spawn, const int fds[5], struct failure *failure) {
-  volatile struct failure seen = {0};
+__attribute__((noinline)) pid_t workload_start(const struct spawn *spawn, const int fds[5], struct failure *failure) {
+  volatile struct failure child_failure = {0};
   pid_t warden = getpid();
   pid_t pid = vfork();
   if (pid == 0) {
-    body_settle(spawn);
-    if (spawn->identity.is_other) identity_leave_keys();
-    enter(spawn, fds, warden, &seen);
+    workload_prepare(spawn);
+    if (spawn->identity.switches_user) identity_detach_keyring();
+    setup_and_exec(spawn, fds, warden, &child_failure);
     _exit(127);
   }
   if (pid < 0) {
     *failure = (struct failure){.stage = STAGE_FORK, .error = errno};
     return -1;
   }
-  *failure = (struct failure){.stage = seen.stage, .error = seen.error};
+  *failure = (struct failure){.stage = child_failure.stage, .error = child_failure.error};
   return pid;
 }

@@ -25,7 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { DEVICE, USER_NAMESPACE, MOUNT_NAMESPACE, PASSED, ADDED_ARGUMENTS = 6 };
+enum { DEVICE, USER_NAMESPACE, MOUNT_NAMESPACE, PASSED_FDS, ADDED_ARGUMENTS = 6 };
 
 static const char FUSE_FIX[] = "modprobe fuse && chmod 666 /dev/fuse; start a container with --device /dev/fuse";
 static const char NAMESPACE_FIX[] =
@@ -34,7 +34,7 @@ static const char NAMESPACE_FIX[] =
 
 union rights {
   struct cmsghdr header;
-  char bytes[CMSG_SPACE(PASSED * sizeof(int))];
+  char bytes[CMSG_SPACE(PASSED_FDS * sizeof(int))];
 };
 
 static void write_file(const char *path, const char *text) {
@@ -82,29 +82,29 @@ static char *decimal(unsigned number) {
 
 static _Noreturn void become_server(char **command, int channel, uid_t user, gid_t group, char *private) {
   char byte, entry[48];
-  int fds[PASSED], count = 0;
+  int fds[PASSED_FDS], count = 0;
   union rights rights;
   struct msghdr message = {.msg_iov = &(struct iovec){&byte, 1}, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
   dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO);
   while (command[count]) count++;
-  char **all = calloc((size_t)count + ADDED_ARGUMENTS + 1, sizeof *all);
-  if (all && recvmsg(channel, &message, 0) == 1 && message.msg_controllen >= sizeof rights.header) {
+  char **argv = calloc((size_t)count + ADDED_ARGUMENTS + 1, sizeof *argv);
+  if (argv && recvmsg(channel, &message, 0) == 1 && message.msg_controllen >= sizeof rights.header) {
     memcpy(fds, CMSG_DATA(&rights.header), sizeof fds);
     setsid();
     flock(open(private, O_RDONLY), LOCK_SH); /* systemd-tmpfiles leaves a locked directory alone. */
     snprintf(entry, sizeof entry, "%d:%d:%d", getpid(), user == 0 ? -1 : fds[USER_NAMESPACE], fds[MOUNT_NAMESPACE]);
     char *added[ADDED_ARGUMENTS] = {decimal((unsigned)fds[DEVICE]), decimal((unsigned)channel), decimal(user), decimal(group), entry, private};
-    memcpy(all, command, (size_t)count * sizeof *all);
-    memcpy(all + count, added, sizeof added);
-    execv(all[0], all);
-    perror(all[0]);
+    memcpy(argv, command, (size_t)count * sizeof *argv);
+    memcpy(argv + count, added, sizeof added);
+    execv(argv[0], argv);
+    perror(argv[0]);
   }
   rmdir(private);
   _exit(1);
 }
 
 static void pass_to_server(int channel, int device) {
-  int fds[PASSED] = {device, open("/proc/self/ns/user", O_RDONLY), open("/proc/self/ns/mnt", O_RDONLY)};
+  int fds[PASSED_FDS] = {device, open("/proc/self/ns/user", O_RDONLY), open("/proc/self/ns/mnt", O_RDONLY)};
   union rights rights = {.header = {.cmsg_len = CMSG_LEN(sizeof fds), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
   memcpy(CMSG_DATA(&rights.header), fds, sizeof fds);
   struct msghdr message = {.msg_iov = &(struct iovec){"", 1}, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
@@ -112,16 +112,16 @@ static void pass_to_server(int channel, int device) {
   close(device);
 }
 
-static const char *below(const char *directory, const char *name) {
+static const char *join_path(const char *directory, const char *name) {
   static char path[PATH_MAX];
   snprintf(path, sizeof path, "%s/%s", directory, name);
   return path;
 }
 
 /* Keeps the host's own directories reachable before the exports cover them. */
-static void keep_own_copies(char **exports, int count, const char *private) {
+static void bind_host_copies(char **exports, int count, const char *private) {
   for (int i = 0; i < count; i++) {
-    const char *copy = below(private, decimal((unsigned)i));
+    const char *copy = join_path(private, decimal((unsigned)i));
     if (mkdir(copy, 0700) < 0) fail(copy, NULL);
     if (mount(strchr(exports[i], ':') + 1, copy, NULL, MS_BIND | MS_REC, NULL) < 0) rmdir(copy);
   }
@@ -132,7 +132,7 @@ static void bind_exports(char **exports, int count, const char *staging) {
   for (int i = 0; i < count; i++) {
     char *path = strchr(exports[i], ':');
     *path++ = 0;
-    if (mount(below(staging, exports[i]), path, NULL, MS_BIND, NULL) < 0) fail(path, NULL);
+    if (mount(join_path(staging, exports[i]), path, NULL, MS_BIND, NULL) < 0) fail(path, NULL);
   }
   umount2(staging, MNT_DETACH);
 }
@@ -158,9 +158,9 @@ _Noreturn void create(char **arguments) {
   snprintf(staging, sizeof staging, "%s/files", private);
   if (mount("tmpfs", private, "tmpfs", MS_NOSUID | MS_NODEV, "mode=700") < 0 || mkdir(staging, 0700) < 0) fail(private, NULL);
   pass_to_server(channel[0], mount_fuse(staging));
-  keep_own_copies(exports, count, private);
-  if (user != own_user) prepend_line("/etc/passwd", below(private, "passwd"), arguments[2]);
-  if (group != own_group) prepend_line("/etc/group", below(private, "group"), arguments[3]);
+  bind_host_copies(exports, count, private);
+  if (user != own_user) prepend_line("/etc/passwd", join_path(private, "passwd"), arguments[2]);
+  if (group != own_group) prepend_line("/etc/group", join_path(private, "group"), arguments[3]);
   bind_exports(exports, count, staging);
   _exit(send(channel[0], "", 1, MSG_NOSIGNAL) != 1);
 }

@@ -26,10 +26,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { ORDERS = 3, ANSWERS = 4, STATUS_FAILED = 125 };
+enum { COMMAND_FD = 3, REPLY_FD = 4, STATUS_FAILED = 125 };
 
-static _Noreturn void refuse(const char *word, const char *why) {
-  dprintf(ANSWERS, "%s %s\n", word, why);
+static _Noreturn void refuse(const char *word, const char *reason) {
+  dprintf(REPLY_FD, "%s %s\n", word, reason);
   _exit(STATUS_FAILED);
 }
 
@@ -57,13 +57,13 @@ static int check_program(const char *path) {
 static int find_program(const char *name) {
   if (strchr(name, '/') || !*name) return check_program(name);
   int error = ENOENT;
-  for (const char *element = getenv("PATH"); element; element = strchr(element, ':') ? strchr(element, ':') + 1 : NULL) {
+  for (const char *path_entry = getenv("PATH"); path_entry; path_entry = strchr(path_entry, ':') ? strchr(path_entry, ':') + 1 : NULL) {
     char path[PATH_MAX];
-    int size = (int)strcspn(element, ":");
-    snprintf(path, sizeof path, "%.*s%s%s", size, element, size ? "/" : "", name);
-    int found = check_program(path);
-    if (found == 0) return 0;
-    if (found == EACCES) error = EACCES;
+    int size = (int)strcspn(path_entry, ":");
+    snprintf(path, sizeof path, "%.*s%s%s", size, path_entry, size ? "/" : "", name);
+    int result = check_program(path);
+    if (result == 0) return 0;
+    if (result == EACCES) error = EACCES;
   }
   return error;
 }
@@ -82,9 +82,9 @@ _Noreturn void enter(char **arguments) {
     int error = find_program(program[0]);
     snprintf(command, sizeof command, "%d", error);
     if (error) refuse("refused", command);
-    dprintf(ANSWERS, "up\n");
-    close(ORDERS);
-    close(ANSWERS);
+    dprintf(REPLY_FD, "up\n");
+    close(COMMAND_FD);
+    close(REPLY_FD);
   }
   execvp(program[0], program);
   dprintf(STDERR_FILENO, "%s: %s\n", program[0], strerror(errno));

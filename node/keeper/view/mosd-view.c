@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-_Noreturn void fail(const char *what, const char *fix) {
-  dprintf(STDOUT_FILENO, "%s: %s\t%s\n", what, strerror(errno), fix ? fix : "");
+_Noreturn void fail(const char *context, const char *fix) {
+  dprintf(STDOUT_FILENO, "%s: %s\t%s\n", context, strerror(errno), fix ? fix : "");
   _exit(1);
 }
 

@@ -75,8 +75,8 @@ void make_mount_point(const char *path) {
   size_t existing = strlen(ancestor);
   if (existing == strlen(path)) return;
   /* Tasks may write to a scratch directory or to one of their user's, so it must stay the real one. */
-  bool is_users = existing > 0 && ((file.st_mode & S_IWOTH) || (getuid() != 0 && access(ancestor, W_OK) == 0));
-  if (is_users && make_directories(path, existing)) return;
+  bool is_writable = existing > 0 && ((file.st_mode & S_IWOTH) || (getuid() != 0 && access(ancestor, W_OK) == 0));
+  if (is_writable && make_directories(path, existing)) return;
   const char *covered = existing > 0 ? ancestor : "/";
   cover_with_copy(covered);
   /* Files that a task created in the tmpfs would vanish. */

@@ -11,7 +11,7 @@ enum { COMMAND_BYTES = 4096 };
 #define MOUNT_COMMAND _IOWR('M', 1, char[COMMAND_BYTES])
 
 /* Prints "WHAT: the error's text", a tab and the fix if one is known, and exits with status 1. */
-_Noreturn void fail(const char *what, const char *fix);
+_Noreturn void fail(const char *context, const char *fix);
 
 /* create.c */
 

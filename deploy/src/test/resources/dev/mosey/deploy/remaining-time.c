@@ -20,7 +20,7 @@ static int by_nanosleep(void) { return (int)syscall(SYS_nanosleep, &TIMEOUT, NUL
 
 static int by_usleep(void) { return usleep(MILLIS * 1000); }
 
-static int by_nanosleep_with_rest(void) { return nanosleep(&TIMEOUT, &(struct timespec){0}); }
+static int by_nanosleep_with_remainder(void) { return nanosleep(&TIMEOUT, &(struct timespec){0}); }
 
 static int by_poll(void) { return poll(NULL, 0, MILLIS); }
 
@@ -46,7 +46,7 @@ static struct wait {
   const char *name;
   int (*call)(void);
 } waits[] = {
-    {"nanosleep", by_nanosleep},   {"usleep", by_usleep},           {"nanosleep with rest", by_nanosleep_with_rest},
+    {"nanosleep", by_nanosleep},   {"usleep", by_usleep},           {"nanosleep with rest", by_nanosleep_with_remainder},
     {"poll", by_poll},             {"epoll_wait", by_epoll_wait},   {"epoll_pwait", by_epoll_pwait},
     {"epoll_pwait2", by_epoll_pwait2}, {"futex", by_futex},         {"sigtimedwait", by_sigtimedwait},
 };

@@ -8,26 +8,26 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static int is_told_to_stop(const char *status) {
+static int has_pending_sigstop(const char *status_path) {
   char text[4096] = "";
-  int fd = open(status, O_RDONLY);
+  int fd = open(status_path, O_RDONLY);
   char *pending = read(fd, text, sizeof text - 1) > 0 ? strstr(text, "ShdPnd:") : NULL;
   close(fd);
   return pending && strtoull(pending + 7, NULL, 16) & 1ull << (SIGSTOP - 1);
 }
 
 int main(void) {
-  char status[64];
-  int ended = 0;
-  snprintf(status, sizeof status, "/proc/%d/status", getpid());
-  while (!ended && access("go", F_OK) < 0) {
+  char status_path[64];
+  int child_status = 0;
+  snprintf(status_path, sizeof status_path, "/proc/%d/status", getpid());
+  while (!child_status && access("go", F_OK) < 0) {
     if (vfork() == 0) {
       close(creat("ready", 0600));
-      while (access("go", F_OK) < 0 && !is_told_to_stop(status)) usleep(10000); /* sleeps because nothing tells of either */
+      while (access("go", F_OK) < 0 && !has_pending_sigstop(status_path)) usleep(10000); /* sleeps because nothing tells of either */
       execlp("true", "true", (char *)NULL);
       _exit(127);
     }
-    wait(&ended);
+    wait(&child_status);
   }
-  return ended != 0;
+  return child_status != 0;
 }

@@ -22,11 +22,11 @@ int main(void) {
   if (ftruncate(file, 4096) < 0 || mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0) == MAP_FAILED) return 2;
   close(file);
   unlink("gone");
-  ucontext_t back, small;
-  getcontext(&small);
-  small.uc_stack = (stack_t){.ss_sp = memory.stack, .ss_size = sizeof memory.stack};
-  small.uc_link = &back;
-  makecontext(&small, await_go, 0);
-  swapcontext(&back, &small);
+  ucontext_t main_context, coroutine;
+  getcontext(&coroutine);
+  coroutine.uc_stack = (stack_t){.ss_sp = memory.stack, .ss_size = sizeof memory.stack};
+  coroutine.uc_link = &main_context;
+  makecontext(&coroutine, await_go, 0);
+  swapcontext(&main_context, &coroutine);
   return memcmp(memory.data, untouched, sizeof untouched) != 0;
 }

@@ -15,11 +15,11 @@
 
 enum { SECONDS = 4, MILLIS = 1000 * SECONDS };
 
-static struct timespec in_time(clockid_t clock) {
-  struct timespec at;
-  clock_gettime(clock, &at);
-  at.tv_sec += SECONDS;
-  return at;
+static struct timespec deadline_on(clockid_t clock) {
+  struct timespec deadline;
+  clock_gettime(clock, &deadline);
+  deadline.tv_sec += SECONDS;
+  return deadline;
 }
 
 static int by_nanosleep(void) {
@@ -28,8 +28,8 @@ static int by_nanosleep(void) {
 }
 
 static int by_clock(void) {
-  struct timespec at = in_time(CLOCK_MONOTONIC);
-  return clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL);
+  struct timespec deadline = deadline_on(CLOCK_MONOTONIC);
+  return clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &deadline, NULL);
 }
 
 static int by_sleep(void) { return (int)sleep(SECONDS); }
@@ -53,17 +53,17 @@ static int by_epoll(void) {
 
 static int by_semaphore(void) {
   sem_t semaphore;
-  struct timespec at = in_time(CLOCK_REALTIME);
+  struct timespec deadline = deadline_on(CLOCK_REALTIME);
   sem_init(&semaphore, 0, 0);
-  return sem_timedwait(&semaphore, &at) == -1 ? errno == ETIMEDOUT : -1;
+  return sem_timedwait(&semaphore, &deadline) == -1 ? errno == ETIMEDOUT : -1;
 }
 
 static int by_condition(void) {
   pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
   pthread_cond_t condition = PTHREAD_COND_INITIALIZER;
-  struct timespec at = in_time(CLOCK_REALTIME);
+  struct timespec deadline = deadline_on(CLOCK_REALTIME);
   pthread_mutex_lock(&mutex);
-  return pthread_cond_timedwait(&condition, &mutex, &at) == ETIMEDOUT;
+  return pthread_cond_timedwait(&condition, &mutex, &deadline) == ETIMEDOUT;
 }
 
 /* Ten ticks, of which many fall into moves. */
@@ -72,8 +72,8 @@ static int by_timer(void) {
   int timer = timerfd_create(CLOCK_MONOTONIC, 0);
   uint64_t ticks = 0;
   timerfd_settime(timer, 0, &tick, NULL);
-  for (uint64_t more; ticks < 10; ticks += more) {
-    if (read(timer, &more, sizeof more) != sizeof more) return -1;
+  for (uint64_t expirations; ticks < 10; ticks += expirations) {
+    if (read(timer, &expirations, sizeof expirations) != sizeof expirations) return -1;
   }
   return 0;
 }

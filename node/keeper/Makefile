@@ -1,4 +1,5 @@
-# Builds mosd-keeper with mosd-session, mosd-view, and mosd-live with its guard: `make OUT=DIR` (default: target). Static where the C library can be, else dynamic.
+# Builds mosd-keeper, mosd-session, mosd-view, mosd-live and mosd-guard: `make OUT=DIR` (default: target).
+# Links statically if a static C library is installed, and dynamically otherwise.
 CC ?= cc
 CFLAGS ?= -O2
 OUT ?= target
@@ -6,7 +7,7 @@ WARNINGS = -std=gnu11 -Wall -Wextra -Werror
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
 LIVE = $(filter-out live/guard.c,$(wildcard live/*.c))
-# What moves running programs knows the registers of this processor only.
+# Live migration manipulates CPU registers and supports only x86-64.
 PROGRAMS = mosd-keeper mosd-session mosd-view $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard)
 
 all: $(addprefix $(OUT)/,$(PROGRAMS))
@@ -15,7 +16,7 @@ $(OUT)/mosd-keeper: $(SOURCES) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(SOURCES)
 
-# Never static: it loads what the machine has for PAM.
+# Always linked dynamically, because it loads the machine's PAM library.
 SESSION = session/mosd-session.c src/workload.c src/identity.c src/frames.c
 $(OUT)/mosd-session: $(SESSION) $(wildcard src/*.h) Makefile
 	@mkdir -p $(OUT)
@@ -29,7 +30,7 @@ $(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 
-# Without a C library: it is a part of every image.
+# Built without a C library, because every checkpoint image contains a copy.
 $(OUT)/mosd-guard: live/guard.c Makefile
 	@mkdir -p $(OUT)
 	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c

@@ -1,8 +1,8 @@
 /*
  * Records the files that a job uses outside its private directories, and checks them before it resumes.
  *
- * The same path may be another file on another machine. And if the job ran on after its checkpoint, it may have changed
- * the file. Data that was only added at the end is cut off and written again; any other change makes the checkpoint
+ * The same path may be another file on another machine. And if the job continued after its checkpoint, it may have changed
+ * the file. Data that was only added at the end is truncated and written again; any other change makes the checkpoint
  * useless.
  */
 #define _GNU_SOURCE
@@ -18,7 +18,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* In rising order of what the job can do to the file. LISTED is a directory that it lists or is in. Images store the numbers. */
+/*
+ * Ordered by how much the job can change the file. LISTED is a directory that the job is reading or has as its working
+ * directory. Images store these numbers.
+ */
 enum use { LIBRARY, READ, LISTED, APPENDED, EXTENDED, READ_AND_EXTENDED, OVERWRITTEN, MAPPED_WRITABLE, USES };
 
 /* A larger file is hashed at its start and end only. A write to a mapped file leaves no timestamp, so all of it is hashed. */
@@ -186,10 +189,10 @@ static bool has_same_content(const struct record *record, const struct stat *fil
   return record->hash != NO_HASH && hash_file(record->path, record) == record->hash;
 }
 
-/* The file is the one of the checkpoint, but has been touched since. Returns whether the job can resume over it. */
+/* Whether the job can resume with a file that was modified after the checkpoint. */
 static bool tolerates_change(struct record *record, const struct stat *file) {
   bool has_grown = file->st_size > record->size;
-  /* Other programs may append to such a file as well, so it is never cut back. */
+  /* Other programs may append to such a file as well, so it is never truncated. */
   if (record->use == APPENDED || (record->use <= READ && has_same_content(record, file))) {
     criu_accept_any_size(record->path);
     return true;
@@ -229,7 +232,7 @@ const char *files_restore(const char *directory, bool *is_stale) {
   EACH(record, records) {
     if (!reason) reason = check(record, directory, is_stale);
   }
-  /* Nothing is cut back unless every file has passed. */
+  /* No file is truncated unless all have passed the check. */
   EACH(record, records) {
     if (!reason && record->must_truncate && truncate(record->path, record->size) < 0)
       reason = format("cannot truncate %s to its size at the checkpoint: %s", record->path, strerror(errno));

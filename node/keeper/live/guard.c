@@ -1,7 +1,9 @@
 /*
- * guard FD FILE NAME ARGUMENT...: the root of what is dumped and restored. It runs FILE under that name, adopts what
- * it leaves behind, so that this moves too, and ends as it has ended. FD is closed when FILE runs; else it gets the
- * error's number. It travels with every image, so it does without a C library.
+ * guard FD FILE NAME ARGUMENT...
+ *
+ * The guard is the root of the process tree that CRIU dumps and restores. It runs FILE with NAME as argv[0], adopts
+ * orphans so that they migrate too, and exits with the program's status. FD is closed if the exec succeeds, and
+ * receives the errno otherwise. Every image contains the guard, so it is built without a C library.
  */
 #include <asm/unistd.h>
 #include <linux/prctl.h>
@@ -21,7 +23,7 @@ static _Noreturn void exit_group(int status) {
   while (1) raw_syscall(__NR_exit_group, status, 0, 0, 0);
 }
 
-/* A text without "#!" is given to the shell, as execvp(3) does. */
+/* A script without "#!" is run by the shell, as in execvp(3). */
 static _Noreturn void exec_program(int error_fd, char **argv, char **envp) {
   raw_syscall(__NR_setsid, 0, 0, 0, 0);
   raw_syscall(__NR_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0);
@@ -39,7 +41,7 @@ static _Noreturn void exec_program(int error_fd, char **argv, char **envp) {
 
 static _Noreturn void exit_by_signal(int signal) {
   long zero_limit[2] = {0, 0}, default_action[4] = {0, 0, 0, 0};
-  raw_syscall(__NR_prlimit64, 0, RLIMIT_CORE, (long)zero_limit, 0); /* the core is the program's, not this one's */
+  raw_syscall(__NR_prlimit64, 0, RLIMIT_CORE, (long)zero_limit, 0); /* only the program may dump core, not the guard */
   raw_syscall(__NR_rt_sigaction, signal, (long)default_action, 0, sizeof(long));
   set_signal_mask(0);
   raw_syscall(__NR_kill, raw_syscall(__NR_getpid, 0, 0, 0, 0), signal, 0, 0);
@@ -52,10 +54,10 @@ __attribute__((used)) static _Noreturn void guard(long *stack) {
   int error_fd = 0;
   for (char *digit = argv[1]; *digit; digit++) error_fd = error_fd * 10 + *digit - '0';
   raw_syscall(__NR_prctl, PR_SET_CHILD_SUBREAPER, 1, 0, 0);
-  set_signal_mask(~0ul); /* what is sent to all is for the program */
+  set_signal_mask(~0ul); /* signals sent to the whole tree are meant for the program */
   long program = raw_syscall(__NR_fork, 0, 0, 0, 0);
   if (program == 0) exec_program(error_fd, argv + 2, envp);
-  for (int fd = 0; fd <= error_fd; fd++) raw_syscall(__NR_close, fd, 0, 0, 0); /* it must not keep the program's pipes open */
+  for (int fd = 0; fd <= error_fd; fd++) raw_syscall(__NR_close, fd, 0, 0, 0); /* the guard must not keep the program's pipes open */
   int status = 127 << 8;
   long reaped = 0;
   while (program > 0 && reaped != program) reaped = raw_syscall(__NR_wait4, -1, (long)&status, 0, 0);

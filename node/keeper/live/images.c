@@ -1,13 +1,13 @@
 /*
- * An image is a directory with what CRIU writes, and beside it:
- *   live     what else has to be known, a line each
- *   guard    the program at the root of all, byte by byte the same wherever it goes on
- *   shm/     the files in memory
- *   job/     the directory that travels
- *   input    what it had not read yet of a pipe
- *   libraries/ the system's files that it uses, for a node that has other builds (libraries.c)
- *   shm.manifest, job.manifest    what the copies in shm/ and job/ lack (tree.c)
- *   pages, older, changes, changed    what of its memory CRIU does not bring back (memory.c)
+ * Writes and restores checkpoint images. An image is a directory with CRIU's files and these additions:
+ *   live        Mosey's metadata, one note per line
+ *   guard       the guard's binary, which must be identical after a restore
+ *   shm/        the job's files in /dev/shm
+ *   job/        the job's private directory
+ *   input       unread data from the stdin pipe
+ *   libraries/  the system files that the job uses, for a node that has other builds (libraries.c)
+ *   shm.manifest, job.manifest      metadata that the copies in shm/ and job/ lack (tree.c)
+ *   pages, older, changes, changed  memory that is restored without CRIU (memory.c)
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -32,7 +32,7 @@
 #include <unistd.h>
 
 enum {
-  RESTORE_TIMEOUT_S = 120, /* a dump has none: one of six that were killed took its program along */
+  RESTORE_TIMEOUT_S = 120, /* dumps have no timeout: killing one also killed the job in one of six trials */
   ARGUMENTS_MAX = 32,
   VERSION = 3,
   COPY_BATCH_SIZE = 512,
@@ -40,8 +40,8 @@ enum {
 };
 
 /*
- * Whoever is not uid 0 loses at exec what is not ambient. With CAP_SETUID CRIU would become uid 0, which does not
- * exist here.
+ * Makes the capabilities ambient, because a non-root process loses all others at exec. CAP_SETUID and CAP_SETGID are
+ * left out: CRIU would switch to uid 0, which is not mapped in this namespace.
  */
 static void keep_capabilities(void) {
   struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
@@ -57,7 +57,7 @@ static void keep_capabilities(void) {
 static _Noreturn void execute(const char *const *argv, const struct options *options) {
   char runtime_dir[PATH_MAX + 32];
   snprintf(runtime_dir, sizeof runtime_dir, "XDG_RUNTIME_DIR=%s", CRIU_CACHE_DIR);
-  /* CRIU 4.1 does not notice where a machine has no hardware breakpoints; told not to use them it works everywhere. */
+  /* CRIU_FAULT=130 disables hardware breakpoints, because CRIU 4.1 does not detect machines that lack them. */
   char *environment[] = {(char *)"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (char *)"LC_ALL=C", runtime_dir, (char *)"CRIU_FAULT=130", NULL};
   int null_fd = open("/dev/null", O_RDWR);
   sigset_t none;
@@ -84,14 +84,14 @@ static int run(const char *const *argv, const struct options *options) {
 static int run_restore(const char *const *argv, const struct options *options) {
   pid_t pid = fork();
   if (pid == 0) {
-    alarm(RESTORE_TIMEOUT_S); /* stays over exec, and its signal is not blocked there */
+    alarm(RESTORE_TIMEOUT_S); /* the alarm survives exec, and execute unblocks SIGALRM */
     raise(SIGSTOP);
     execute(argv, options);
   }
   return pid < 0 ? 126 : exit_code(watch_restore(pid));
 }
 
-/* Copies what lies in a directory, without what is Mosey's own; holes stay holes. */
+/* Copies a directory's contents, except INTERNAL_DIR and PRIVATE_DIR. Sparse files stay sparse. */
 static bool copy_into(const char *from, const char *to, const struct options *options) {
   DIR *directory = opendir(from);
   if (!directory) return errno == ENOENT;
@@ -134,11 +134,11 @@ bool copy_file(const char *from, const char *to) {
   return copied;
 }
 
-/* ---- what CRIU said ---- */
+/* ---- CRIU errors and options ---- */
 
 static const char EXTERNAL_SOCKET[] = "the job uses an external socket";
 
-/* In a user's words, or what it said itself; its first error tells most. */
+/* Finds the first error in CRIU's log, which is the most informative. Rewords a known error, and quotes any other. */
 static const char *explain_criu_error(const char *log, const char *fallback) {
   static const struct {
     const char *pattern, *message;
@@ -158,7 +158,7 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
   FILE *file = fopen(log, "re");
   while (!found && file && getline(&line, &size, file) > 0) {
     char *error = strstr(line, "Error (");
-    if (!error || strstr(line, "RLIMIT_NOFILE") || strstr(line, "net: Unexpected error")) continue; /* of no consequence */
+    if (!error || strstr(line, "RLIMIT_NOFILE") || strstr(line, "net: Unexpected error")) continue; /* harmless */
     for (size_t i = 0; !found && i < sizeof known / sizeof *known; i++)
       if (strstr(error, known[i].pattern)) found = known[i].message;
     char *text = strstr(error, "): ");
@@ -172,7 +172,10 @@ static const char *explain_criu_error(const char *log, const char *fallback) {
   return found ? found : fallback;
 }
 
-/* Root takes connections along, of which both ends stand still with it. */
+/*
+ * Returns the number of options added. Root can migrate TCP connections within the job, which need no network lock
+ * because both ends are stopped.
+ */
 static size_t add_privilege_options(const struct options *options, const char **argv) {
   if (options->is_root) {
     argv[0] = "--tcp-established", argv[1] = "--network-lock", argv[2] = "skip";
@@ -182,7 +185,7 @@ static size_t add_privilege_options(const struct options *options, const char **
   return 1;
 }
 
-/* ---- writing one ---- */
+/* ---- checkpoint ---- */
 
 static pid_t last_pid(void) {
   int pid = 0;
@@ -209,7 +212,7 @@ static bool write_notes(const struct options *options, const char *directory, co
   return fclose(file) == 0 && written;
 }
 
-/* Copies what lies in a pipe, which keeps it: should the program go on here, it still reads it. */
+/* Copies a pipe's contents without consuming them, in case the job resumes on this node. */
 static bool copy_input(int pipe, const char *to) {
   int size = 0, copy[2];
   static char bytes[PIPE_BYTES];
@@ -321,7 +324,7 @@ const char *image_move_private_dir(const struct options *options) {
   return NULL;
 }
 
-/* ---- resuming from one ---- */
+/* ---- restore ---- */
 
 bool image_exists(const char *directory) { return access(join_path(directory, "live"), F_OK) == 0; }
 
@@ -407,7 +410,7 @@ const char *image_restore(const struct options *options, struct image *image, co
   return *root > 0 ? attributes_restore() : "CRIU failed to restore the job";
 }
 
-/* The directory itself stays, for the next image. */
+/* Leaves an empty directory for the next image. */
 void image_delete(const struct options *options) {
   delete_tree(options->images, options);
   mkdir(options->images, 0700);

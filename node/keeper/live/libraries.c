@@ -2,7 +2,7 @@
  * Puts the system's programs and libraries that a job uses into its image, for a machine that has other builds of them.
  *
  * The running job is not touched. At a restore, each file that differs is copied into the job's /dev/shm, where all of
- * its processes share it and from where it travels with every later image.
+ * its processes share it and from where it migrates with every later image.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -22,8 +22,8 @@ enum { IN_THIS_IMAGE = -1 };
 
 struct library {
   char *path;
-  char *name;           /* in the image */
-  int64_t base_offset; /* where the older image has it, or IN_THIS_IMAGE */
+  char *name;          /* in the image */
+  int64_t base_offset; /* the offset in the base image, or IN_THIS_IMAGE */
   int64_t size, modified_ns;
   unsigned mode;
   bool is_redirected;
@@ -67,7 +67,7 @@ static void add(const char *path) {
   *APPEND(libraries) = (struct library){duplicate(path), name, IN_THIS_IMAGE, file.st_size, nanos(file.st_mtim), file.st_mode & 07777, false};
 }
 
-/* A file that the job can change is data, wherever it lies. */
+/* A file that the job can modify counts as data, even in a system directory. */
 static bool is_written(const char *path, const struct snapshot *snapshot) {
   EACH(descriptor, snapshot->descriptors) {
     if ((descriptor->flags & O_ACCMODE) != O_RDONLY && strcmp(descriptor->path, path) == 0) return true;

@@ -1,4 +1,4 @@
-/* What the files of mosd-live share. What it does is described in mosd-live.c. */
+/* Shared declarations of mosd-live. mosd-live.c describes the program. */
 #ifndef MOSEY_LIVE_H
 #define MOSEY_LIVE_H
 
@@ -10,59 +10,59 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* Within the namespaces of a program, the same on every node: */
-#define SHM_DIR "/dev/shm"              /* memory files; they travel */
-#define INTERNAL_DIR SHM_DIR "/.mosey"           /* what is Mosey's there */
-#define GUARD_PATH INTERNAL_DIR "/guard"             /* the same bytes wherever it goes on, so it travels too */
-#define STDIN_PATH INTERNAL_DIR "/stdin"             /* the file that is its standard input */
-#define CRIU_CACHE_DIR INTERNAL_DIR "/run"               /* what CRIU has learnt of this machine's kernel */
-#define HOST_CACHE_DIR SHM_DIR "/mosey-%u" /* where they are without these namespaces, by user */
-#define REPLACEMENTS_DIR SHM_DIR "/.named"         /* replacements for deleted files and for libraries */
-#define PRIVATE_DIR SHM_DIR "/job"          /* the directory that travels with it, which lies on a disk */
+/* Paths inside the job's mount namespace, which are the same on every node. */
+#define SHM_DIR "/dev/shm"                 /* a private tmpfs that migrates with the job */
+#define INTERNAL_DIR SHM_DIR "/.mosey"     /* Mosey's own files */
+#define GUARD_PATH INTERNAL_DIR "/guard"   /* migrates too, because a restore needs the identical binary */
+#define STDIN_PATH INTERNAL_DIR "/stdin"   /* a bind mount of the job's stdin file */
+#define CRIU_CACHE_DIR INTERNAL_DIR "/run" /* CRIU's cache of this kernel's features */
+#define HOST_CACHE_DIR SHM_DIR "/mosey-%u" /* the same cache outside the namespace, per uid */
+#define REPLACEMENTS_DIR SHM_DIR "/.named" /* replacements for deleted files and for libraries */
+#define PRIVATE_DIR SHM_DIR "/job"         /* the job's private directory on disk, which migrates with it */
 
-/* A pipe as large as anybody may have one: all input fits that a daemon has sent ahead. */
+/* The largest pipe that an unprivileged user may have. It holds all input that the daemon can have in flight. */
 enum { PIPE_BYTES = 1 << 20 };
 
 enum { STATUS_SAVED = 85, STATUS_FAILED = 125 };
 
-/* What it was called with. */
+/* The command-line options and startup state of mosd-live. */
 struct options {
   const char *criu, *guard;
-  const char *images;   /* a new image is left in its subdirectory "commit" */
-  const char *source;   /* the image to resume from, if there is one */
-  const char *private_dir;  /* NULL: nothing but the program travels */
-  char *directory;      /* where it is to begin */
-  bool shares_directory; /* every machine that runs the job sees the same directory there */
-  const char *export;   /* a directory on the mount of the home's files; NULL: there is no mount */
-  char *input_file;     /* the file that is its standard input; NULL: it is none */
-  bool is_root;            /* the machine's own: no user namespace is needed */
+  const char *images;      /* a new image is left in its subdirectory "commit" */
+  const char *source;      /* the image to resume from, if there is one */
+  const char *private_dir; /* the host path of PRIVATE_DIR, or NULL if the job has none */
+  char *directory;         /* the job's initial working directory */
+  bool shares_directory;   /* every node that runs the job sees the same working directory */
+  const char *export;      /* a directory on the mount of the home's files; NULL: there is no mount */
+  char *input_file;        /* the path of stdin if that is a regular file, otherwise NULL */
+  bool is_root;            /* root on the host needs no user namespace */
   char **argv;
 };
 
-/* How the outer process and the inner one talk: one record a packet. */
+/* One packet between the outer mosd-live process and the supervisor inside the namespaces. */
 struct message {
   enum { FORWARD_SIGNAL, JOB_EXITED } type;
-  int value; /* a signal's number; how it has ended, as wait(2) says it */
+  int value; /* a signal number, or a wait(2) status */
 };
 
-/* inside.c */
+/* supervisor.c */
 
-/* Runs as the first process of the new namespaces. */
+/* Runs as PID 1 of the new namespaces. */
 _Noreturn void supervisor_run(const struct options *options, int outer_fd);
 
-/* probe.c: moves a small program here, to see whether it can be done; says so in a line, or why not and what cures it */
+/* probe.c: checkpoints and restores a test program, and prints one line with the result and any suggested fix */
 
 int probe(const struct options *options);
 
-/* Where the program lies that is meant, as execvp(3) looks for it: PATH_MAX bytes; the errno that tells most, or 0. */
+/* Searches like execvp(3), and fills path (PATH_MAX bytes). Returns 0 or the most informative errno. */
 int find_program(const char *name, char *path);
 
-/* answers.c: lines to the daemon */
+/* replies.c: lines sent to the daemon */
 
 void reply(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Returns when all of them have been read, or nobody reads them any more. */
+/* Blocks until all replies have been read or the reader has closed the pipe. */
 void await_replies_read(void);
-/* An unchanging reason, or one that is good until the next call. */
+/* Returns "CONTEXT: error text" in a buffer that the next call overwrites. */
 const char *errno_message(const char *context, int error);
 
 /* processes.c: the job's processes, which are all in the PID namespace except this supervisor */
@@ -113,12 +113,12 @@ const char *prepare_checkpoint(const struct options *options, bool includes_lock
 
 /* mount.c: both run while the job is stopped */
 
-/* Executes a command of the mount's AttemptLifecycle. */
+/* Sends a command to the FUSE server of the mount. */
 const char *mount_command(const char *export, const char *line);
 /* Starts the home's undo records for an image, and writes their name to its file "mark". */
 const char *mount_mark(const char *export, const char *image);
 
-/* locks.c: parking and adopting run while the job is stopped */
+/* locks.c: the old host parks the job's locks on the home, and the new host adopts them, while the job is stopped */
 
 const char *locks_park(const char *export, const char *image, const struct snapshot *snapshot);
 const char *locks_check_host(const struct options *options);
@@ -195,20 +195,20 @@ const char *tree_write_manifest(const char *root, const char *manifest);
 void tree_reduce(const char *root, const char *manifest);
 const char *tree_rebuild(const char *root, const char *manifest);
 
-/* memory.c: large memory goes past CRIU */
+/* memory.c: saves and restores large memory regions without CRIU */
 
-/* Before CRIU dumps: it writes no pages of processes. Returns for how many, or -1. */
+/* Before a dump: redirects CRIU's per-process page files to /dev/null. Returns their number, or -1. */
 int memory_skip_pages(const char *images);
-/* Afterwards: writes what has changed since an older image. */
+/* After the dump: writes the pages that differ from the base image. */
 bool memory_write(const char *images, const char *base_image, int skipped);
-/* Before CRIU restores: leaves to it what it has to do itself. */
+/* Before a restore: reduces CRIU's files to the pages that CRIU must restore itself. */
 bool memory_prepare(const char *images);
-/* Afterwards, while all still stand still. */
+/* After the restore, while the job is still stopped: writes the other pages into its processes. */
 bool memory_fill(void);
 
-/* Returns where the older image of the last memory_write holds a file, or -1. */
+/* Returns the offset of a library in the base image of the last memory_write, or -1. */
 int64_t base_image_offset(const char *name);
-/* The open older image, between memory_prepare and memory_fill. */
+/* The base image's descriptor, valid between memory_prepare and memory_fill. */
 int base_image_descriptor(void);
 
 /* images.c: an image is a directory with CRIU's files and Mosey's own */
@@ -219,15 +219,15 @@ struct image {
   int64_t started_ns;                /* when the job first started, on the real-time clock */
   char streams[3][64];               /* the names of the standard streams that are pipes, else "" */
   struct stopped stopped;
-  bool is_stale; /* set by a restore that can succeed on no machine */
+  bool is_stale; /* set if the image cannot be restored on any node */
 };
 
-/* What the daemon has asked for. */
+/* A checkpoint request from the daemon. */
 struct image_request {
-  bool kills_job;              /* the job is killed afterwards */
+  bool kills_job;          /* the job is killed afterwards */
   bool includes_libraries; /* the image must also work with other builds of the system's libraries */
   bool includes_locks;     /* the next host mounts the home's files too */
-  const char *base_image;      /* the path of an image that this one may build on, or NULL */
+  const char *base_image;  /* the path of the base for an incremental image, or NULL */
 };
 
 bool image_exists(const char *directory);
@@ -238,7 +238,7 @@ const char *image_move_private_dir(const struct options *options);
 const char *image_read(const char *directory, struct image *image);
 const char *image_restore(const struct options *options, struct image *image, const int streams[3], pid_t *root);
 bool restore_unread_input(const char *images, int stream);
-/* It is in memory again. */
+/* Deletes the image after a successful restore. */
 void image_delete(const struct options *options);
 void delete_tree(const char *path, const struct options *options);
 bool copy_file(const char *from, const char *to);

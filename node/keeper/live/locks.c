@@ -2,7 +2,7 @@
  * Migrates the locks that a job holds through the mount of its home's files. The home keeps them between the two hosts.
  *
  * The kernel names a lock's owner to the mount with a secret hash of the process or of the open file description, and
- * both are new after a restore. So each owner tells the mount who it is, by testing a lock at an offset that no program
+ * both are new after a restore. So each owner identifies itself to the mount by testing a lock at an offset that no program
  * uses. The offset encodes the process, the descriptor and the kind of owner, which are the same on every host.
  */
 #define _GNU_SOURCE

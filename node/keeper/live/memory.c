@@ -1,16 +1,19 @@
 /*
- * Large memory goes past CRIU, which writes all of it, and has each program read its own again, at the price of a fault
- * for every page. From outside, through /proc/PID/mem, the kernel takes the pages as it goes; on virtual machines that is
- * several times as fast.
+ * Saves and restores large memory regions without CRIU. CRIU dumps all memory, and has each restored process read its
+ * pages back at the cost of one page fault each. Writing through /proc/PID/mem lets the kernel allocate the pages
+ * directly, which is several times faster on virtual machines.
  *
- * Out: where an older image is named, only what has changed since is written, page by page by address: into the file
- * "changed", and into "changes" what lies where. The first line there is the path of the older image.
+ * Checkpoint: given a base image (pre-copy), pages are compared by address, and only those that differ are written to
+ * the file "changed". The file "changes" has the base image's path on its first line, followed by extents that locate
+ * the pages.
  *
- * In: from both, or from a whole image that CRIU has written alone. Who unpacks that may leave its files of pages where
- * they are, and say so in the file "pages": the path of what they lie in, and a line for each, "NAME POSITION BYTES".
- * Who unpacks changes says in the file "older" where the older image is now.
+ * Restore: the pages come from the base image and "changed", or from a full image that CRIU wrote alone. The daemon may
+ * leave page files inside the image archive instead of extracting them. It then writes the file "pages", with the
+ * archive's path and one line "NAME POSITION BYTES" per file. For an incremental image, the daemon writes the base
+ * image's current path to the file "older".
  *
- * To CRIU is left what is small, and what several processes may share since a fork: only it brings that back shared.
+ * CRIU still handles small regions, and regions that processes may share after a fork, because only CRIU can restore
+ * copy-on-write sharing.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -24,17 +27,17 @@
 #include <unistd.h>
 
 enum {
-  BYPASS_PAGES_MIN = 64, /* less is not worth a look */
-  BATCH_PAGES = 256,  /* pages */
+  BYPASS_PAGES_MIN = 64, /* shorter runs are left to CRIU */
+  BATCH_PAGES = 256,
   FILES_MAX = 4096,
   MAGIC_BYTES = 8, /* two magic numbers */
   IS_PRESENT = 4,
 };
 
-/* Pages that follow each other, as an entry of pagemap-N.img has them. */
+/* Contiguous pages, as described by one entry of pagemap-N.img. */
 struct page_run {
   uint64_t address, pages;
-  off_t offset; /* in what holds them */
+  off_t offset; /* in the file that holds the pages */
   const uint8_t *entry;
   size_t entry_size;
   bool is_present;
@@ -54,17 +57,17 @@ struct pagemaps {
   size_t count;
 };
 
-/* Where a file of pages begins in what it lies in. */
+/* The offset of pages-ID.img in an image archive. */
 struct pages_file {
   unsigned id;
   off_t offset;
 };
 
-/* What is to be put back from outside; so it lies in "changes", too. */
+/* Pages to restore through /proc/PID/mem. This is also the record format of the file "changes". */
 struct extent {
   uint64_t address, offset;
   uint32_t pid, pages;
-  uint64_t is_in_base; /* else it is in "changed" */
+  uint64_t is_in_base; /* otherwise the pages are in the file "changed" */
 };
 
 static struct extent *extents;
@@ -78,7 +81,7 @@ static void close_file(int *file) {
   *file = -1;
 }
 
-/* Joins it to the last one where it goes on from that. */
+/* Merges the new extent into the previous one if they are contiguous. */
 static bool add_extent(int pid, uint64_t address, uint64_t pages, off_t offset, bool is_in_base) {
   struct extent *last = extent_count ? &extents[extent_count - 1] : NULL;
   if (last && last->pid == (uint32_t)pid && last->is_in_base == is_in_base && last->address + last->pages * (uint64_t)PAGE == address &&
@@ -96,7 +99,7 @@ static bool add_extent(int pid, uint64_t address, uint64_t pages, off_t offset, 
   return true;
 }
 
-/* ---- CRIU's lists of pages: records of protobuf, each behind its size ---- */
+/* ---- CRIU's pagemap files: size-prefixed protobuf records ---- */
 
 enum { FIELDS = 6 };
 
@@ -104,7 +107,7 @@ static void read_record(const uint8_t *cursor, size_t size, uint64_t fields[FIEL
   const uint8_t *end = cursor + size;
   memset(fields, 0, FIELDS * sizeof *fields);
   while (cursor < end) {
-    uint64_t key = read_varint(&cursor, end), value = read_varint(&cursor, end); /* they are all numbers */
+    uint64_t key = read_varint(&cursor, end), value = read_varint(&cursor, end); /* all fields are varints */
     if (key >> 3 < FIELDS) fields[key >> 3] = value;
   }
 }
@@ -129,7 +132,7 @@ static bool read_runs(struct pagemap *map) {
         map->runs = larger;
       }
       struct page_run *run = &map->runs[map->count++];
-      /* The first field for their number is too small for some. */
+      /* Field 5 supersedes the page count in field 2, which is too narrow for very large runs. */
       *run = (struct page_run){fields[1], fields[5] ? fields[5] : fields[2], offset, map->data + position, size + 4, fields[4] ? fields[4] & IS_PRESENT : !fields[3]};
       if (run->is_present) offset += (off_t)(run->pages * PAGE);
     }
@@ -138,7 +141,7 @@ static bool read_runs(struct pagemap *map) {
   return map->header_size > 0;
 }
 
-/* Reads one that lies there in a file. */
+/* Reads a pagemap from a byte range of a file, and appends it to maps. */
 static bool read_pagemap(struct pagemaps *maps, const char *name, int file, off_t offset, off_t size) {
   struct pagemap *larger = realloc(maps->items, (maps->count + 1) * sizeof *larger), map = {0};
   if (!larger) return false;
@@ -171,9 +174,9 @@ static void free_maps(struct pagemaps *maps) {
   *maps = (struct pagemaps){0};
 }
 
-/* ---- who brings back what ---- */
+/* ---- splitting the pages between CRIU and mosd-live ---- */
 
-/* What two processes have at the same address they may share since one has forked the other. */
+/* Pages that another process has at the same address may be shared copy-on-write after a fork. */
 static bool may_be_shared(const struct pagemaps *maps, const struct page_run *run, const struct pagemap *own) {
   for (size_t i = 0; i < maps->count; i++)
     for (size_t j = 0; maps->items[i].pid && &maps->items[i] != own && j < maps->items[i].count; j++) {
@@ -191,7 +194,10 @@ static bool copy_pages(int in_fd, off_t in_offset, uint64_t pages, int out_fd, o
   return true;
 }
 
-/* Takes what goes past CRIU; the rest is left to it: its list, and its pages out of a file that has them at their address or at their place. */
+/*
+ * Passes each large, unshared run to bypass, and rewrites CRIU's pagemap and page file with the other runs. Their pages
+ * are read from source, at their virtual address if by_address is set, and otherwise at their file offset.
+ */
 static bool split_pagemap(const struct pagemaps *maps, const struct pagemap *map, int directory, int source, bool by_address, bool (*bypass)(int pid, const struct page_run *)) {
   char name[32];
   snprintf(name, sizeof name, "pages-%u.img", map->pages_id);
@@ -215,7 +221,7 @@ static bool split_pagemap(const struct pagemaps *maps, const struct pagemap *map
   return ok;
 }
 
-/* ---- out ---- */
+/* ---- checkpoint ---- */
 
 static struct pagemaps base_maps;
 
@@ -235,7 +241,7 @@ int64_t base_image_offset(const char *name) {
 
 int base_image_descriptor(void) { return base_fd; }
 
-/* An image that was packed: "mosey-directory/1", then each file with its name, mode, size and bytes. */
+/* Indexes an image archive, which has "mosey-directory/1" and then each entry's type, name, mode, size and data. */
 static bool read_base_image(const char *path) {
   static const char magic[] = "mosey-directory/1\n";
   static struct pages_file pages_files[FILES_MAX];
@@ -255,7 +261,7 @@ static bool read_base_image(const char *path) {
     if (pread(base_fd, &length, 4, position + 1) != 4 || (length = be32toh(length)) >= sizeof name || pread(base_fd, name, length, position + 5) != (ssize_t)length) return false;
     name[length] = 0;
     position += 5 + length + 2;
-    if (type == 'L') { /* its target */
+    if (type == 'L') { /* skips a symbolic link's target */
       if (pread(base_fd, &length, 4, position) != 4) return false;
       position += 4 + be32toh(length);
     }
@@ -277,7 +283,7 @@ static bool read_base_image(const char *path) {
 
 static off_t changed_size;
 
-/* These pages are in "now"; THERE is where the older image has them, -1 where it has none. */
+/* Compares page_buffer with the base image and writes the pages that differ. base_offset is -1 for new pages. */
 static bool diff_batch(int pid, uint64_t address, uint64_t pages, off_t base_offset) {
   if (base_offset >= 0 && pread(base_fd, aux_buffer, pages * PAGE, base_offset) != (ssize_t)(pages * PAGE)) return false;
   for (uint64_t start = 0, end; start < pages; start = end) {
@@ -316,7 +322,7 @@ static bool diff_run(int pid, const struct page_run *run) {
 
 static int is_alive(pid_t pid) { return !strchr("ZX", state_of(pid)); }
 
-/* CRIU numbers its files of pages: those of processes come first. */
+/* CRIU numbers its page files from 1, and those of processes come before those of shared memory. */
 int memory_skip_pages(const char *images) {
   char path[PATH_MAX];
   int count = each_process(is_alive);
@@ -358,11 +364,11 @@ bool memory_write(const char *images, const char *base_image, int skipped) {
   return ok;
 }
 
-/* ---- in ---- */
+/* ---- restore ---- */
 
 static bool add_base_run(int pid, const struct page_run *run) { return add_extent(pid, run->address, run->pages, run->offset, true); }
 
-/* The first line of such a list is the path of what the pages are in. */
+/* The first line of an index is the path of the file with the pages. Opens that as *data_fd unless already open. */
 static FILE *open_index(const char *images, const char *name, int *data_fd) {
   char path[PATH_MAX], line[PATH_MAX];
   snprintf(path, sizeof path, "%s/%s", images, name);
@@ -392,7 +398,7 @@ static bool read_changes(FILE *index, const char *images) {
   return ok && changed_fd >= 0;
 }
 
-/* CRIU has written all of it. */
+/* Handles a non-incremental image, in which CRIU wrote all pages. */
 static bool split_full_image(FILE *index, const char *images) {
   struct pagemaps maps = {0};
   int directory = open(images, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -420,7 +426,7 @@ bool memory_prepare(const char *images) {
   return !index || split_full_image(index, images);
 }
 
-/* Changed pages are used in the order in which they were written: they are read ahead, into "before". */
+/* Changed pages are needed in the order in which they were written, so this reads ahead into aux_buffer. */
 static bool read_changed(uint8_t *to, uint64_t pages, off_t offset) {
   static off_t cached_start, cached_end;
   if (offset < cached_start || offset + (off_t)(pages * PAGE) > cached_end) {
@@ -433,7 +439,7 @@ static bool read_changed(uint8_t *to, uint64_t pages, off_t offset) {
   return true;
 }
 
-/* The next pages of one process that follow each other, as many as "now" takes: their number, 0 when they can't be read. */
+/* Fills page_buffer with the next contiguous pages of one process. Returns their number, or 0 on a read error. */
 static uint64_t read_batch(size_t *next, uint64_t *pages_done) {
   struct {
     const struct extent *extent;
@@ -453,7 +459,7 @@ static uint64_t read_batch(size_t *next, uint64_t *pages_done) {
     *pages_done = 0;
     ++*next;
   }
-  /* Where the older image has all of them in a row it is read at once; what has changed comes on top. */
+  /* A contiguous range of the base image is read in one call, and the changed pages are then copied over it. */
   uint64_t position = 0, loaded_offset = UINT64_MAX;
   for (size_t i = 0; i < count; position += parts[i++].pages) {
     uint8_t *to = page_buffer + position * PAGE;

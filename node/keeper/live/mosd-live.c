@@ -1,22 +1,26 @@
 /*
- * mosd-live: runs any program so that it can be moved while it runs, without its help and without being root.
+ * mosd-live runs an unmodified program so that it can be migrated live, without root privileges.
  *
- *   warden -- mosd-live -- first process -- guard -- PROGRAM -- what it starts
- *                          \___ namespaces of its own ___________________/
+ *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
+ *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t TRAVELS] [-m EXPORT] [-s] IMAGES PROGRAM ARGUMENT...
- * mosd-live [-c CRIU] [-g GUARD] -p              whether that can be done here: moves a small program, and says it
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-s] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] -p
  *
- * If the directory IMAGES has an image, the program goes on from there, else it begins. TRAVELS is a directory that
- * travels with it, and is /dev/shm/job for it on every node. It ends as the program has ended, and passes on every
- * signal. -s says that the working directory is known to be shared, and -m names a directory on the mount of the
- * home's files. Descriptor 3 has orders (inside.c), 4 takes answers, a line each:
+ *   -t  a directory that migrates with the job, which sees it as /dev/shm/job on every node
+ *   -m  a directory on the mount of the home's files
+ *   -s  the working directory is known to be shared between nodes
+ *   -p  test whether live migration works on this node, and print the result
  *
- *   up           it runs
- *   refused N    it can't be started, for this errno
- *   plain WHY    it runs, and can't be moved
- *   lost WHY     it can't go on from its image here
- *   stale WHY    it can't go on from its image anywhere
+ * If the directory IMAGES contains an image, the job is restored from it; otherwise PROGRAM is started. mosd-live
+ * forwards signals to the program and exits with its status. It reads commands from descriptor 3 (see supervisor.c) and
+ * writes replies to descriptor 4, one per line:
+ *
+ *   up            the job is running
+ *   refused N     the program cannot be started; N is the errno
+ *   plain REASON  the job runs, but cannot be migrated
+ *   lost REASON   the job cannot be set up or restored on this node
+ *   stale REASON  the image cannot be restored on any node
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -49,7 +53,7 @@ static bool write_proc_file(pid_t pid, const char *name, const char *text) {
   return written > 0;
 }
 
-/* Its own id onto itself: files, home and `id` stay as they are. */
+/* Maps the uid and gid to themselves, so that file ownership, the home directory and `id` are unchanged. */
 static bool map_ids(pid_t pid) {
   char user[32], group[32];
   snprintf(user, sizeof user, "%u %u 1", getuid(), getuid());
@@ -121,7 +125,7 @@ static const char *locate_criu(const char *name) {
 int main(int count, char **arguments) {
   struct options options = {.criu = "criu", .guard = "mosd-guard", .is_root = geteuid() == 0};
   bool is_probe = false;
-  syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* what somebody has left open would be in no image */
+  syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
   for (int option; (option = getopt(count, arguments, "+c:g:t:m:ps")) > 0;) {
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
@@ -141,7 +145,7 @@ int main(int count, char **arguments) {
   options.argv = arguments + optind + 1;
   options.directory = getcwd(NULL, 0);
   options.input_file = input_file();
-  /* An image that the daemon could not take is still where the last run left it. */
+  /* If the daemon could not collect the previous run's image, that image is still in "commit". */
   const char *leftover = format("%s/commit", options.images);
   options.source = image_exists(leftover) ? duplicate(leftover) : options.images;
   fcntl(COMMAND_FD, F_SETFD, FD_CLOEXEC);

@@ -22,7 +22,7 @@ static const char NETWORK[] = "the job has an open network connection";
 static const struct snapshot *job;
 static const char *obstacle;
 
-/* ---- lasting obstacles ---- */
+/* ---- permanent obstacles ---- */
 
 static bool is_sqlite_database(const struct descriptor *descriptor) {
   static const char header[] = "SQLite format 3";
@@ -106,7 +106,7 @@ const char *permanent_obstacle(const struct snapshot *snapshot) {
   return obstacle;
 }
 
-/* ---- obstacles that may be gone a moment later ---- */
+/* ---- transient obstacles ---- */
 
 static bool has_both_ends(const struct descriptor *fifo) {
   bool reads = false, writes = false;

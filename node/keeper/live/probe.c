@@ -1,4 +1,4 @@
-/* Whether programs can be moved here is found out by moving one: less says "looks good" where nothing works. */
+/* Tests for live migration support with a real checkpoint and restore, because simpler checks give false positives. */
 #define _GNU_SOURCE
 #include "live.h"
 
@@ -43,7 +43,7 @@ static struct trial start_trial(const struct options *options, const char *image
   return trial;
 }
 
-/* Whether it gives this answer in time; what it says is in `said`. */
+/* Whether the expected reply arrives before the timeout. Stores the actual reply in last_reply. */
 static bool expect_reply(const struct trial *trial, const char *expected) {
   size_t size = 0;
   struct pollfd polled = {trial->replies, POLLIN, 0};
@@ -88,7 +88,7 @@ static const char *suggest_fix(const char *reason) {
   return "";
 }
 
-/* What was seen holds until the machine starts anew, or either program is another one. */
+/* A successful probe is cached until a reboot, or until CRIU or mosd-live changes. Returns NULL if there is no cache. */
 static const char *result_cache_path(const struct options *options) {
   static char path[128];
   char criu_path[PATH_MAX];
@@ -101,7 +101,7 @@ static const char *result_cache_path(const struct options *options) {
   return path;
 }
 
-/* Of CRIU, as it says itself; "" when it does not. */
+/* Returns the version that `criu --version` prints, or "". */
 static const char *version_of(const char *criu) {
   static char version[32];
   char line[128];

@@ -1,4 +1,4 @@
-/* Lines to the daemon, over the control channel of a body. */
+/* Sends reply lines to the daemon over the workload's control channel. */
 #define _GNU_SOURCE
 #include "live.h"
 
@@ -26,7 +26,7 @@ void reply(const char *format, ...) {
 }
 
 void await_replies_read(void) {
-  struct pollfd hangup = {.fd = REPLY_FD}; /* tells only that nobody reads any more */
+  struct pollfd hangup = {.fd = REPLY_FD}; /* with no events, poll reports only that the reader has closed the pipe */
   int unread = 0;
   while (ioctl(REPLY_FD, FIONREAD, &unread) == 0 && unread > 0 && poll(&hangup, 1, 1) <= 0) continue;
 }

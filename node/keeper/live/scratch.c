@@ -1,7 +1,7 @@
 /*
  * Finds files in /tmp and /var/tmp that a job has written and closed, and may open again. These stay on the machine.
  *
- * Without privileges, Linux does not tell who wrote a file. A file counts as the job's if it belongs to the job's user,
+ * Without privileges, Linux does not show which process wrote a file. A file counts as the job's if it belongs to the job's user,
  * has changed since the job started, and either its path is in the job's memory or its name has one of the job's process
  * ids. The job then resumes only where that file is.
  */

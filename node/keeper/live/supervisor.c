@@ -1,15 +1,15 @@
 /*
- * The first process of the namespaces in which a program runs. It furnishes them, starts the program or brings it back,
- * and obeys: orders from the daemon come over descriptor 3, a line each.
+ * The supervisor is PID 1 of the job's namespaces. It sets up the mounts, starts or restores the job, and executes the
+ * daemon's commands, which arrive on descriptor 3, one per line:
  *
- *   save  stop all, write an image, end           answered by: saved, then the end with status 85
- *         "save PATH": only what has changed since that older image
- *   keep  stop all, write an image, let go on     answered by: kept, which is read before it goes on
- *   carry the next image has the system's libraries and programs in it, for a node that has others
- *   locks the next save may take the job's locks on its home's files along
+ *   save       Stop the job, write an image and kill the job. Reply "saved" and exit with status 85.
+ *   save PATH  Like save, but write only the changes since the base image at PATH.
+ *   keep       Stop the job and write an image. Reply "kept", and resume the job once the reply has been read.
+ *   carry      Include the system's libraries and programs in the next image, for a node that has other builds.
+ *   locks      Let the next save migrate the job's locks on its home's files.
  *
- * Where its input is a pipe, "input" is said once all stands still; the daemon answers "all" when it has nothing on its
- * way to it any more. Each may be answered by "unable WHY": then the program runs on as if nothing had been.
+ * If stdin is a pipe, the supervisor sends "input" once the job is stopped, and the daemon answers "all" when no more
+ * input is in flight. If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
  */
 #define _GNU_SOURCE
 #include "live.h"
@@ -44,15 +44,15 @@ enum {
   PID_RANGE_SMALL = 15013,
   PID_RANGE_LARGE = 2000003,
   INPUT_TIMEOUT_MS = 5000,
-  OUTPUT_TIMEOUT_MS = 500, /* its home may take nothing now, and meanwhile it stands still */
+  OUTPUT_TIMEOUT_MS = 500, /* bounds the downtime while the home is not accepting output */
 };
 
 static const struct options *options;
 static int outer_fd;
-static int command_fd = COMMAND_FD; /* -1: none will come */
+static int command_fd = COMMAND_FD; /* -1 after end of file */
 static int streams[3];
 static char stream_names[3][64];
-static pid_t guard_pid; /* of what is dumped: the guard */
+static pid_t guard_pid; /* the root of the dumped process tree */
 static int64_t started_ns;
 
 static void report_exit(int status) {
@@ -65,7 +65,7 @@ static _Noreturn void report_and_exit(int exit_code) {
   _exit(0);
 }
 
-/* ---- furnishing ---- */
+/* ---- namespace setup ---- */
 
 static bool bind_file(const char *from, const char *to) {
   int fd = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -78,7 +78,7 @@ static bool bind_directory(const char *from, const char *to) {
   return mount(from, to, NULL, MS_BIND, NULL) == 0;
 }
 
-/* What was opened outside of these mounts can't be put into an image: a pipe can, which is in none. */
+/* CRIU cannot dump a file that was opened in another mount namespace. Pipes belong to none and need no reopening. */
 static bool reopen_stream(int stream) {
   char fd_path[32], path[PATH_MAX];
   snprintf(fd_path, sizeof fd_path, "/proc/self/fd/%d", streams[stream]);
@@ -93,7 +93,7 @@ static bool reopen_stream(int stream) {
   return true;
 }
 
-/* CRIU keeps there what it has learnt of the kernel, which takes it longer than a dump; it wants a directory in memory. */
+/* CRIU caches its kernel feature checks, which take longer than a dump. The cache must be on a tmpfs. */
 static int open_criu_cache(void) {
   char path[64];
   struct stat info;
@@ -101,18 +101,18 @@ static int open_criu_cache(void) {
   mkdir(path, 0700);
   int cache = open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (cache < 0 || (fstat(cache, &info) == 0 && info.st_uid == getuid() && !(info.st_mode & 022))) return cache;
-  close(cache); /* somebody else's */
+  close(cache); /* owned or writable by another user */
   return -1;
 }
 
-/* Returns what failed, or NULL. */
+/* Returns an error message, or NULL on success. */
 static const char *setup_mounts(void) {
   /* As a slave, the job sees what the machine mounts later. Automounts depend on that. */
   if (mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) return errno_message("cannot mount in a user namespace", errno);
   if (mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0) return "cannot mount a private /proc for the job";
-  /* The machine's terminals have a group that is not known here. Without any a program can run all the same. */
+  /* The host's terminals belong to a group that is not mapped here. On failure the job can still run without any. */
   if (mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, "newinstance,ptmxmode=0666,mode=0620") == 0) bind_file("/dev/pts/ptmx", "/dev/ptmx");
-  /* Bound before they are covered: they may lie in what is covered. */
+  /* The cache is opened first, because the new tmpfs hides it. */
   int cache = open_criu_cache();
   if (mount("tmpfs", SHM_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") < 0) return "cannot mount a private " SHM_DIR " for the job";
   if (mkdir(INTERNAL_DIR, 0700) < 0) return "cannot create " INTERNAL_DIR;
@@ -147,7 +147,7 @@ static pid_t first_pid(void) {
   return FIRST_PID_MIN + (pid_t)((base % range + index % range * PID_STRIDE) % range);
 }
 
-/* ---- starting it ---- */
+/* ---- starting the job ---- */
 
 static int check_program(const char *path) {
   struct stat file;
@@ -175,7 +175,7 @@ int find_program(const char *name, char *path) {
   return error;
 }
 
-/* What lies in the directory that travels is called there as it is everywhere. */
+/* Translates a host path inside the job's private directory to its node-independent path under PRIVATE_DIR. */
 static char *translate_path(char *path) {
   size_t size = options->private_dir ? strlen(options->private_dir) : 0;
   char *name = NULL;
@@ -189,7 +189,7 @@ static void use_private_dir(void) {
   if (access(PRIVATE_DIR "/tmp", X_OK) == 0) setenv("TMPDIR", PRIVATE_DIR "/tmp", 1);
 }
 
-/* Returns when the program is there, for one that has not called exec yet can't be moved; 0 or an errno. */
+/* Waits for the program's exec, because the job cannot be checkpointed before that. Returns 0 or an errno. */
 static int start_job(void) {
   char file[PATH_MAX], number[16];
   int error_pipe[2], count = 0;
@@ -207,9 +207,9 @@ static int start_job(void) {
   guard_pid = fork();
   if (guard_pid == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    setsid(); /* CRIU asks it of whom it dumps */
+    setsid(); /* CRIU requires the root of the dumped tree to lead a session */
     for (int fd = 0; fd < 3; fd++) dup2(streams[fd], fd);
-    unsetenv("MOSEY_FENCE"); /* whose it is says the outer process: this one may go to another node's */
+    unsetenv("MOSEY_FENCE"); /* only the outer process keeps this node's marker, because the job may migrate */
     execv(GUARD_PATH, argv);
     error = errno;
     if (write(error_pipe[1], &error, sizeof error) < 0) _exit(126);
@@ -238,9 +238,9 @@ static const char *restore_job(struct image *image) {
   return NULL;
 }
 
-/* ---- orders ---- */
+/* ---- commands ---- */
 
-/* The next order; false when there is none in time. */
+/* Reads one command line. Returns false on timeout or end of file. */
 static bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms) {
   static char text[2 * COMMAND_LINE_BYTES];
   static size_t buffered;
@@ -257,14 +257,14 @@ static bool next_command(char command[COMMAND_LINE_BYTES], int timeout_ms) {
     if (poll(&polled, 1, timeout_ms) <= 0) return false;
     ssize_t received = read(command_fd, text + buffered, sizeof text - buffered);
     if (received <= 0) {
-      command_fd = -1; /* nobody will ask it for anything any more */
+      command_fd = -1;
       return false;
     }
     buffered += (size_t)received;
   }
 }
 
-/* What was sent to it lies in its pipe, all of it. */
+/* Waits for the daemon to confirm that all input sent so far is in the stdin pipe. */
 static bool await_input_flushed(void) {
   char command[COMMAND_LINE_BYTES];
   if (!*stream_names[0]) return true;
@@ -273,14 +273,14 @@ static bool await_input_flushed(void) {
   return next_command(command, INPUT_TIMEOUT_MS) && strcmp(command, "all") == 0;
 }
 
-/* Only in a pipe does anything wait: of a file the kernel would tell what others have added. */
+/* Only pipes count. On a regular file, FIONREAD would report data that other processes have appended. */
 static int unread_bytes(int stream) {
   int unread = 0;
   if (*stream_names[stream]) ioctl(streams[stream], FIONREAD, &unread);
   return unread;
 }
 
-/* What it has written has been taken: then it is known what belongs to the image. */
+/* Waits until the output pipes are empty, so that the daemon knows which output precedes the checkpoint. */
 static bool await_output_drained(void) {
   for (int waited = 0; waited < OUTPUT_TIMEOUT_MS; waited++) {
     if (unread_bytes(1) + unread_bytes(2) == 0) return true;
@@ -313,7 +313,7 @@ static void checkpoint_job(struct image_request request) {
     reply("unable %s", reason);
     if (request.includes_locks) mount_command(options->export, "stay");
   } else {
-    /* The daemon counts all output before this answer as part of the image, so none may overtake it. */
+    /* The daemon counts all output before this reply as part of the image, so later output must not overtake it. */
     reply("kept");
     await_replies_read();
   }
@@ -333,7 +333,7 @@ static void handle_commands(void) {
   }
 }
 
-/* The guard's first child, which leads a session of its own; 0 when it has ended. */
+/* Returns the guard's first child, which leads its own session, or 0 if there is none. */
 static pid_t program_pid(void) {
   char path[64];
   int pid = 0;
@@ -353,7 +353,7 @@ static void forward_signal(void) {
   if (pid > 1 && kill(-pid, message.value) < 0) kill(pid, message.value);
 }
 
-/* Within its session alone its nice value counts; against the daemon that of the session does. */
+/* A process's nice value counts only within its session's autogroup. The group's value counts against the daemon. */
 static void set_autogroup_nice(void) {
   char path[64], value[16];
   int nice = getpriority(PRIO_PROCESS, 0);
@@ -376,7 +376,7 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
   options = job_options;
   outer_fd = socket_fd;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  setsid(); /* what is sent to the outer one's group comes by way of it */
+  setsid(); /* signals to the outer process's group must arrive only by forwarding */
   for (int i = 0; i < 3; i++) {
     streams[i] = fcntl(i, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
     char path[32];

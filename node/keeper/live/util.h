@@ -37,7 +37,7 @@ enum { PAGE = 4096, NANOS_PER_SECOND = 1000000000, NANOS_PER_MILLI = 1000000 };
 #define CLEAR(list) (free((list).items), (list).items = NULL, (list).count = 0)
 #define EACH(item, list) for (__typeof__(&*(list).items) item = (list).items; item && item < (list).items + (list).count; item++)
 
-/* The allocating functions end the process when memory runs out, like the kernel's OOM killer would. */
+/* The allocating functions abort the process when memory runs out, like the kernel's OOM killer would. */
 void *grow(void *items, size_t count, size_t item_size);
 void *allocate(size_t size);
 char *duplicate(const char *text);
@@ -49,7 +49,7 @@ const char *format(const char *pattern, ...) __attribute__((format(printf, 1, 2)
 bool write_text(const char *path, const char *text);
 
 bool starts_with(const char *text, const char *prefix);
-/* Whether the path is the directory or lies below it. */
+/* Whether the path is the directory or is inside it. */
 bool is_below(const char *path, const char *directory);
 int64_t nanos(struct timespec time);
 int64_t now_ns(clockid_t clock);

@@ -224,7 +224,7 @@ static void shorten_timeout(struct rewound *call, struct user_regs_struct *regis
     return;
   }
   call->pointer_register = timed->timeout;
-  /* A sleep that passed a second timespec has been told its remaining time by the kernel. */
+  /* A sleep that passed a second timespec has received its remaining time from the kernel. */
   uint64_t reported = call->call == SYS_nanosleep ? registers->rsi : call->call == SYS_clock_nanosleep ? registers->r10 : 0;
   if (reported) {
     call->has_timespec = reported != *timeout && read_memory(call->thread, reported, &call->remaining, sizeof call->remaining);

@@ -1,7 +1,8 @@
 /*
- * mosd-session: opens a session for the user of a body, as a login does, and becomes its program. Which modules that
- * takes says the machine, in /etc/pam.d/mosey. See session.c of the keeper, which starts it and tells it by numbers what
- * is open: the request, where to report, what to wait for before the session is closed, five streams, and its own id.
+ * mosd-session opens a PAM session for a workload's user, as a login does, and then execs the workload's program.
+ * /etc/pam.d/mosey configures the modules. A warden starts it (see ../src/session.c) with numeric arguments: the
+ * descriptors of the SPAWN payload, the report pipe, the hold pipe and five streams, followed by the warden's PID. The
+ * session stays open until the warden closes the hold pipe.
  */
 #define _GNU_SOURCE
 #include "../src/keeper.h"
@@ -19,7 +20,7 @@
 
 #define SERVICE "mosey"
 
-/* As in <security/pam_appl.h>, which a machine need not have to build this. */
+/* Declared as in <security/pam_appl.h>, so that the build does not need the PAM headers. */
 struct pam_message;
 struct pam_response;
 struct pam_conv {
@@ -41,7 +42,7 @@ static struct {
   const char *(*strerror)(void *handle, int status);
 } pam;
 
-/* What it is told. */
+/* Positions of the command-line arguments. */
 enum { REQUEST_FD, REPORT_FD, HOLD_FD, STREAM_FDS, WARDEN_PID = STREAM_FDS + 5, ARGUMENT_COUNT };
 
 static int report_fd = -1;
@@ -57,13 +58,13 @@ static _Noreturn void refuse(const char *context, const char *reason) {
   fail(&failure);
 }
 
-/* There is nobody to talk to. */
+/* No user is present to answer a prompt. */
 static int reject_prompts(int count, const struct pam_message **messages, struct pam_response **responses, void *data) {
   (void)count, (void)messages, (void)responses, (void)data;
   return PAM_CONV_ERR;
 }
 
-/* False where the machine has no PAM. */
+/* Returns false if libpam is not installed. */
 static bool load_pam(void) {
   void *library = dlopen("libpam.so.0", RTLD_NOW | RTLD_GLOBAL);
   if (!library) return false;
@@ -96,11 +97,11 @@ static void open_session(const char *user) {
   if (pam.start(SERVICE, user, &conversation, &pam.handle) != PAM_SUCCESS) refuse("cannot open a PAM session", "pam_start failed");
   pam.set_item(pam.handle, PAM_TTY, SERVICE);
   check("PAM rejected the user's account", pam.acct_mgmt(pam.handle, PAM_SILENT));
-  pam.setcred(pam.handle, PAM_ESTABLISH_CRED | PAM_SILENT); /* fails where nothing is said of "auth" */
+  pam.setcred(pam.handle, PAM_ESTABLISH_CRED | PAM_SILENT); /* fails harmlessly if no "auth" module is configured */
   check("cannot open a PAM session", pam.open_session(pam.handle, PAM_SILENT));
 }
 
-/* What the modules say goes before what the job has: the session is another one than where it was submitted. */
+/* PAM's variables override the job's, which describe the session from which the job was submitted. */
 static void merge_pam_environment(struct spawn *spawn) {
   char **pam_environment = pam.getenvlist(pam.handle);
   size_t count = 0, added = 0;
@@ -119,11 +120,14 @@ static void merge_pam_environment(struct spawn *spawn) {
   spawn->environment = merged;
 }
 
-/* Stays root, so that its user can't end it. What modules have opened stays open, for it may be what keeps the session. */
+/*
+ * The holder stays root, so that the user cannot kill it. Descriptors opened by PAM modules stay open, because the
+ * session may depend on them.
+ */
 static _Noreturn void hold_session(const int passed[ARGUMENT_COUNT]) {
   int hold_fd = passed[HOLD_FD];
   for (int number = 1; number <= 64; number++) signal(number, SIG_IGN);
-  signal(SIGCHLD, SIG_DFL); /* modules start helpers */
+  signal(SIGCHLD, SIG_DFL); /* PAM modules wait for helper processes */
   prctl(PR_SET_NAME, "mosd-session");
   setsid();
   if (chdir("/") < 0) _exit(1);
@@ -152,10 +156,10 @@ int main(int count, char **arguments) {
   }
   int passed[ARGUMENT_COUNT];
   for (int i = 0; i < ARGUMENT_COUNT; i++) passed[i] = atoi(arguments[1 + i]);
-  /* Helpers of modules get none of it. */
+  /* Helper processes of PAM modules must not inherit these descriptors. */
   for (int i = 0; i < WARDEN_PID; i++)
     if (passed[i] >= 0) fcntl(passed[i], F_SETFD, FD_CLOEXEC);
-  /* Modules may say something, and open files: not where a body's streams will be. */
+  /* PAM modules may print messages and open files, so the descriptors for the workload's streams are reserved. */
   for (int fd = open("/dev/null", O_RDWR); fd >= 0 && fd < FIRST_FREE_FD;) fd = dup(fd);
   report_fd = passed[REPORT_FD];
   struct spawn spawn;
@@ -174,7 +178,7 @@ int main(int count, char **arguments) {
     struct session_report message = {.holder = holder};
     if (write(report_fd, &message, sizeof message) < 0) return 126;
   }
-  /* Nothing but the streams is the program's; those are put in their places from here. */
+  /* The program inherits only its streams, which workload_exec duplicates into place. */
   for (int fd = 0; fd < 1024; fd++) {
     int flags = fcntl(fd, F_GETFD);
     if (flags >= 0) fcntl(fd, F_SETFD, flags | FD_CLOEXEC);

@@ -1,4 +1,4 @@
-/* Growing buffers, frames over non-blocking descriptors, and small helpers. */
+/* Growable buffers, framing over non-blocking descriptors, and small helpers. */
 #define _GNU_SOURCE
 #include "keeper.h"
 
@@ -32,7 +32,7 @@ uint8_t *buffer_reserve(struct buffer *buffer, size_t size) {
       buffer->bytes = realloc(buffer->bytes, capacity);
       if (!buffer->bytes) {
         log_error("out of memory: cannot allocate a buffer of %zu bytes", capacity);
-        /* In the keeper and in a warden alike, dying is what ends the bodies. */
+        /* Exiting is safe: the death of the keeper or of a warden kills its workloads. */
         _exit(4);
       }
       buffer->capacity = capacity;
@@ -152,6 +152,6 @@ void log_error(const char *format, ...) {
   if (size < 0) return;
   if ((size_t)size > sizeof line - 2) size = sizeof line - 2;
   line[size] = '\n';
-  /* One write, so that lines of several wardens never mix. */
+  /* A single write keeps the lines of different wardens from interleaving. */
   if (write(STDERR_FILENO, line, (size_t)size + 1) < 0) return;
 }

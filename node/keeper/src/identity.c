@@ -1,7 +1,7 @@
 /*
- * Becoming another user. Names are looked up by the daemon: a static program can't ask what a machine may have for that.
- * The system calls are made directly, since a body calls this in the memory of its warden, which the C library's own
- * functions might change.
+ * Switches to another user. The daemon resolves user and group names, because a static program cannot load NSS modules.
+ * Raw system calls are used because the caller may be a vfork child, where the C library's wrappers could modify the
+ * warden's memory.
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -19,7 +19,7 @@
 
 enum { GROUPS_MAX = 4096 };
 
-/* How many there are in the text, or -1. */
+/* Returns the number of groups, or -1 if the list is invalid or too long. */
 static int parse_groups(const char *text, gid_t groups[GROUPS_MAX]) {
   int count = 0;
   while (text && *text) {
@@ -33,7 +33,7 @@ static int parse_groups(const char *text, gid_t groups[GROUPS_MAX]) {
 }
 
 void identity_detach_keyring(void) {
-  /* Where a container forbids the call there are none to leave. */
+  /* Failure is ignored: a container that forbids keyctl has no keys to protect. */
   syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL);
 }
 
@@ -45,7 +45,7 @@ int identity_switch(const struct identity *identity) {
   uid_t user = identity->user;
   gid_t group = identity->group;
   if (syscall(SYS_setgroups, (size_t)count, groups) < 0 || syscall(SYS_setresgid, group, group, group) < 0 || syscall(SYS_setresuid, user, user, user) < 0) return errno;
-  /* Where a container keeps the rights of root over a change of the user, there is a way back. */
+  /* Checks that root cannot be regained. A container may preserve capabilities across a uid change. */
   return user && syscall(SYS_setresuid, 0, 0, 0) == 0 ? EPERM : 0;
 }
 

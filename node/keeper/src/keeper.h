@@ -1,4 +1,4 @@
-/* What the files of mosd-keeper share. The protocol is described in mosd-keeper.c. */
+/* Shared declarations of mosd-keeper. mosd-keeper.c describes the protocol. */
 #ifndef MOSEY_KEEPER_H
 #define MOSEY_KEEPER_H
 
@@ -16,11 +16,11 @@
 enum {
   PROTOCOL_VERSION = 4,
   HEADER_BYTES = 13,
-  CHUNK_BYTES = 64 * 1024,          /* at most this much of a body's output in one frame */
-  FRAME_BYTES_MAX = 4 * 1024 * 1024, /* ceiling of what hello may ask for */
-  INPUT_WINDOW_BYTES = 256 * 1024,  /* stdin and control input a daemon may send ahead, each */
+  CHUNK_BYTES = 64 * 1024,           /* maximum workload output per frame */
+  FRAME_BYTES_MAX = 4 * 1024 * 1024, /* the largest payload limit that HELLO may request */
+  INPUT_WINDOW_BYTES = 256 * 1024,   /* maximum unacknowledged input, for stdin and control each */
   CREDIT_BYTES_MAX = 64 * 1024 * 1024,
-  FIRST_FREE_FD = 10,               /* 0..9 are held, so that dup2 onto 0..4 never meets a live one */
+  FIRST_FREE_FD = 10, /* 0..9 are reserved, so dup2 onto 0..4 never replaces a descriptor in use */
 };
 
 enum frame_type {
@@ -60,7 +60,7 @@ enum stream { STREAM_STDIN = 0, STREAM_STDOUT = 1, STREAM_STDERR = 2, STREAM_CON
 
 enum spawn_flag { SPAWN_STDIN_PIPE = 1, SPAWN_CONTROL = 2, SPAWN_TERMINAL = 4, SPAWN_SEPARATE_STDERR = 8 };
 
-/* Where a spawn failed; numbers are part of the protocol. */
+/* The step at which a spawn failed. The numbers are part of the protocol. */
 enum stage {
   STAGE_FULL = 1,
   STAGE_FORK = 2,
@@ -72,12 +72,15 @@ enum stage {
   STAGE_USER = 8,
 };
 
-/* Among the limits of a spawn; a keeper that knows none of them refuses to set them, and starts nothing as somebody else. */
+/*
+ * Pseudo resource limits that carry the uid and gid in SPAWN. A keeper that does not know them fails in setrlimit, and
+ * so never starts a workload as the wrong user.
+ */
 enum { LIMIT_USER = 128, LIMIT_GROUP = 129 };
 
 enum signal_scope { SCOPE_GROUP = 0, SCOPE_TREE = 1 };
 
-/* frames.c: buffers, frames, numbers in network order */
+/* frames.c: buffers, framing and big-endian integers */
 
 struct buffer {
   uint8_t *bytes;
@@ -104,12 +107,12 @@ void buffer_free(struct buffer *buffer);
 
 enum fill { FILL_DATA, FILL_AGAIN, FILL_EOF };
 enum fill channel_fill(struct channel *channel);
-/* 1: a frame; 0: none complete yet; -1: a header that promises more than size_max. */
+/* Returns 1 for a complete frame, 0 if more data is needed, and -1 if the payload size exceeds size_max. */
 int channel_next(struct channel *channel, struct frame *frame, size_t size_max);
 void channel_send(struct channel *channel, uint8_t type, uint64_t workload, const void *payload, size_t size);
 /* Adds the header of a frame whose payload the caller appends to channel->out next. */
 void channel_header(struct channel *channel, uint8_t type, uint64_t workload, size_t size);
-/* False when the other end is gone. */
+/* Writes as much as possible without blocking. Returns false if the peer has closed the channel. */
 bool channel_flush(struct channel *channel);
 
 uint16_t get_u16(const uint8_t *bytes);
@@ -123,48 +126,51 @@ uint64_t boot_ns(void);
 void set_nonblocking(int fd);
 void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* tree.c: who descends from whom, and ending them */
+/* tree.c: finding, stopping and killing process trees */
 
 struct process {
   pid_t pid, parent;
   char state;
   bool selected;
-  bool exiting; /* it has called exit or was killed, and is being taken apart */
+  bool exiting; /* the process has called exit or was killed, and the kernel is tearing it down */
   uint64_t cpu_ticks;
   uint64_t rss_pages;
 };
 
-/* All processes of the machine, in the order of their ids. The array is reused by the next call. */
+/* Lists all processes of the machine, sorted by PID. The next call reuses the array. */
 size_t tree_scan(struct process **processes);
-/* Marks the descendants of root, without those in spared and what hangs below them. */
+/* Selects and counts the descendants of root, except the excluded processes and their descendants. */
 size_t tree_select(struct process *processes, size_t count, pid_t root, const pid_t *excluded, size_t excluded_count);
-/* Sends SIGSTOP until a scan finds none of them awake; returns how many there are. */
+/* Sends SIGSTOP to root's descendants until a scan finds none running. Returns the number of live descendants. */
 size_t tree_freeze(pid_t root, const pid_t *excluded, size_t excluded_count);
-/* Freezes, then kills; returns how many of them were not dead yet. */
+/* Freezes and then kills root's descendants. Returns how many were still alive. */
 size_t tree_kill(pid_t root, const pid_t *excluded, size_t excluded_count);
 void tree_signal(pid_t root, int number);
-/* How many children root has, without this one and those that are just ending; busy: whether one may be about to. */
+/*
+ * Counts root's children, except the excluded one and those that are exiting. Sets *busy if a child may be about to
+ * exit, because it is runnable, in uninterruptible sleep or already exiting.
+ */
 uint32_t tree_count_children(pid_t root, pid_t excluded, bool *busy);
-/* Whether it has ended, or is just ending. */
+/* Whether the process is exiting or has already exited. */
 bool is_exiting(pid_t pid);
 
-/* identity.c: becoming another user */
+/* identity.c: switching to another user */
 
 struct identity {
-  bool switches_user; /* else it stays who we are */
+  bool switches_user; /* false: keep the current credentials */
   uid_t user;
   gid_t group;
-  const char *groups; /* all others that it belongs to, by number, with spaces between them; NULL: none */
+  const char *groups; /* space-separated supplementary gids, or NULL for none */
 };
 
-/* Keys that the kernel keeps for whom we are stay behind. */
+/* Joins a new session keyring, so that the target user cannot access the daemon's kernel keys. */
 void identity_detach_keyring(void);
-/* For good, with all the rights of that user and none of ours; 0 or an errno. */
+/* Permanently switches to the identity's uid, gid and groups. Returns 0 or an errno. */
 int identity_switch(const struct identity *identity);
-/* `mosd-keeper as USER GROUP GROUPS DIRECTORY PROGRAM ARGUMENT...`: runs the program in place of this one. */
+/* Implements `mosd-keeper as USER GROUP GROUPS DIRECTORY PROGRAM ARGUMENT...`: execs the program as that user. */
 _Noreturn void identity_exec(char **arguments);
 
-/* body.c: one spawn request, and starting it */
+/* workload.c: parsing a SPAWN request and starting its workload */
 
 struct spawn {
   uint64_t lease_boot_ns;
@@ -176,42 +182,45 @@ struct spawn {
   uint32_t limit_count, argument_count, variable_count;
   char *cwd, *stdin_path;
   char **arguments, **environment;
-  const char *umask, *soft_limits, *output, *error, *cgroup; /* from variables that are the keeper's; NULL: as it is */
+  const char *umask, *soft_limits, *output, *error, *cgroup; /* from MOSEY_* variables; NULL if not set */
   struct identity identity;
-  const char *session; /* NULL: none is opened for it; else its user's name, a line's end, and mosd-session */
+  const char *session; /* the user name, a newline and the path of mosd-session; NULL: no PAM session */
   void *memory;
 };
 
 struct failure {
   int stage, error;
-  char reason[128]; /* "": the error's own words */
+  char reason[128]; /* if empty, strerror(error) is reported */
 };
 
-/* Checks every bound. With fill_vectors it also sets arguments and variables (spawn_free releases them). */
+/* Validates a SPAWN payload. With fill_vectors, also allocates arguments and environment, which spawn_free frees. */
 bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn *spawn);
 void spawn_free(struct spawn *spawn);
-/* fds: what becomes 0 (or -1: stdin_path), 1, 2, 3 and 4 (or -1). Returns the pid, or -1 with failure set. With a
- * terminal the caller must lead the session that this controls, and have SIGTTOU blocked. */
+/*
+ * Starts a workload with fds as its descriptors 0 to 4. If fds[0] is -1, stdin_path is opened; fds[3] and fds[4] may be
+ * -1. Returns the PID, or -1 if the fork failed. Any failure sets failure->stage. With SPAWN_TERMINAL, the caller must
+ * lead the terminal's session and have SIGTTOU blocked.
+ */
 pid_t workload_start(const struct spawn *spawn, const int fds[5], struct failure *failure);
-/* What a new process does to become it, in two parts; the second returns only if it failed. */
+/* The two steps that turn a new process into the workload. workload_exec returns only on failure. */
 void workload_prepare(const struct spawn *spawn);
 void workload_exec(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure);
 
-/* session.c: bodies whose user has a session of the machine (PAM) as long as they run */
+/* session.c: workloads that run inside a PAM session */
 
-/* What mosd-session tells, once or twice: who holds the session; and why it was not started. */
+/* A message from mosd-session, which sends up to two: the PID of the session holder, and a failure to start. */
 struct session_report {
   pid_t holder;
   struct failure failure;
 };
 
 bool session_is_required(const struct spawn *spawn);
-/* As body_start, for this frame. The session ends when *hold is closed; *holder ends then. */
+/* Like workload_start, but in a PAM session. Closing *hold_fd makes the process *holder close the session and exit. */
 pid_t session_start(const struct frame *frame, const struct spawn *spawn, const int fds[5], pid_t *holder, int *hold_fd, struct failure *failure);
 
 /* terminal.c */
 
-/* Makes a terminal that controls the session of this process. Sets what was opened also where it fails. */
+/* Opens a pseudo-terminal as this process's controlling terminal. The caller closes both ends, even on failure. */
 bool terminal_open(uint16_t rows, uint16_t columns, int *master, int *slave);
 bool terminal_resize(int master, uint16_t rows, uint16_t columns);
 

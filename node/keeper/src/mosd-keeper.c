@@ -1,66 +1,81 @@
 /*
- * mosd-keeper: runs the bodies of one daemon, and ends them when it should be gone or may no longer run them.
+ * mosd-keeper runs the workloads of one daemon, and kills them when the daemon fails or their lease expires. A workload
+ * is a main process with all its descendants. Each workload is supervised by a child of the keeper, its warden.
  *
- *   daemon (JVM) ==frames over stdin/stdout== keeper --socket pair-- warden, one per slot -- body -- what it starts
+ *   daemon (JVM) ==frames over stdin/stdout== keeper --socket pair-- warden (one per slot) -- workload
  *
- * Who ends whom. The daemon ends, closes its pipe or sends no HEARTBEAT for the silence limit: the keeper kills
- * everything and exits. A lease lapses: keeper and warden each kill that body, so that it ends when either of them is
- * stopped; when both are, the kernel ends the warden soon after. The keeper ends: every warden gets SIGTERM from the
- * kernel, kills what is below it and exits. A warden ends: its body gets SIGKILL from the kernel; what that had
- * started is adopted by the keeper and killed. All end at once: the next daemon sweeps by MOSEY_FENCE.
+ * Failure handling:
+ *   - The daemon exits, closes its pipe or misses the heartbeat timeout: the keeper kills everything and exits.
+ *   - A lease expires: both the keeper and the warden kill the workload, in case one of them is stopped. If both are
+ *     stopped, a kernel timer kills the warden shortly afterwards.
+ *   - The keeper dies: the kernel sends SIGTERM to every warden, which kills its descendants and exits.
+ *   - A warden dies: the kernel sends SIGKILL to the main process. The keeper adopts and kills the other processes.
+ *   - All of them die at once: the next daemon kills the remaining processes, which it finds by MOSEY_FENCE.
  *
- * Clocks. A lease is a moment on CLOCK_BOOTTIME, which runs on in suspend: elsewhere time went on as well. It is sent
- * as that moment, not as what is left of it, so that a frame that waited in a stopped daemon grants nothing more.
- * Silence is measured on CLOCK_MONOTONIC, which stands still in suspend: a laptop that slept keeps the bodies that
- * need no lease, and those that do are guarded by it.
+ * Clocks: a lease is an expiry time on CLOCK_BOOTTIME, which advances during system suspend, as time does on other
+ * nodes. The time is absolute, so that a frame delayed in a stopped daemon cannot extend the lease. The heartbeat
+ * timeout uses CLOCK_MONOTONIC, which pauses during suspend, so a laptop that has slept keeps the workloads that need
+ * no lease.
  *
- * A frame is: u32 size of the payload | u8 type | u64 body | payload. Numbers are big-endian; `text` takes the rest.
- * Body ids are the daemon's, not 0, and never used twice at the same time. Frames for a body that is not (or no
- * longer) there are ignored. Anything malformed: one line on stderr, everything is killed, exit 2.
+ * Frame format: u32 payload size | u8 type | u64 workload ID | payload
  *
- * daemon to keeper                payload
- *   1 HELLO (first, body 0)       u32 version, u32 silence limit ms, u32 bodies at most, u32 idle wardens at most,
- *                                 u32 payload bytes at most, u32 patience with a kill ms
- *   2 HEARTBEAT (body 0)          -
- *   3 SPAWN                       u64 lease (boot-time ns, 0 none), u32 output credit, u32 control credit,
- *                                 u8 flags (1: stdin is a pipe, 2: control channel on 3 and 4, 4: stdin and stdout
- *                                 are its controlling terminal, 8: then stderr is a pipe all the same), i8 nice,
- *                                 u16 rows, u16 columns of the terminal, u32 limits, u32 arguments, u32 variables, limits x (u8 resource, u64 value), then each
- *                                 with a zero byte: directory, stdin file ("": /dev/null), arguments, variables.
- *                                 Five of these are taken out: MOSEY_UMASK is its umask, in octal digits; MOSEY_LIMITS
- *                                 its soft limits, like "stack=8388608 core=0"; MOSEY_STDOUT and MOSEY_STDERR are files
- *                                 that it is to write to itself, if they can be opened; MOSEY_CGROUP is the directory
- *                                 of the control group that it is to run in, if it can join that. Two of the limits
- *                                 say who it is: 128 its user's number, 129 its group's; then MOSEY_GROUPS has its
- *                                 other groups, and MOSEY_SESSION its name and the program that opens its session
- *   4 SET_LEASE                   u64 boot-time ns, 0: none needed
- *   5 CREDIT                      u8 stream (1: stdout and stderr together, 3: control), u32 bytes more
- *   6 INPUT                       u8 stream (0: stdin, 3: control), bytes; never more unacknowledged by ROOM than 256 KiB
- *   7 STREAM_END                  u8 stream; input ends, output is read no more
- *   8 SIGNAL                      u8 number, u8 scope (0: process group, 1: whole tree)
- *   9 FREEZE, 10 THAW, 11 KILL    - (the whole tree)
- *  12 STATS (body 0)              -
- *  13 HAND_OVER (body 0)          u32 patience ms: the daemon replaces itself (execve keeps process and pipes). Nothing
- *                                 is sent after HANDED until the next one's HELLO, which is answered by WELCOME and HELD
- *  14 RESIZE                      u16 rows, u16 columns: its terminal has another size
+ * Integers are big-endian, and `text` or `bytes` fills the rest of the payload. The daemon assigns workload IDs, which
+ * are nonzero and unique among current workloads. Frames for an unknown or finished workload are ignored. On a
+ * malformed frame the keeper logs one line to stderr, kills everything and exits with status 2.
+ *
+ * daemon to keeper           payload
+ *   1 HELLO (first, ID 0)    u32 version, u32 heartbeat timeout ms, u32 max workloads, u32 max idle wardens,
+ *                            u32 max payload bytes, u32 kill timeout ms
+ *   2 HEARTBEAT (ID 0)       none
+ *   3 SPAWN                  u64 lease expiry (boot-time ns, 0: no lease), u32 output credit, u32 control credit,
+ *                            u8 flags, i8 nice, u16 terminal rows, u16 terminal columns, u32 limit count,
+ *                            u32 argument count, u32 variable count, the limits (each u8 resource, u64 value), and
+ *                            NUL-terminated strings: directory, stdin file ("": /dev/null), arguments, variables
+ *   4 SET_LEASE              u64 lease expiry (boot-time ns, 0: no lease)
+ *   5 CREDIT                 u8 stream (1: stdout and stderr together, 3: control), u32 additional bytes
+ *   6 INPUT                  u8 stream (0: stdin, 3: control), bytes; at most 256 KiB per stream may await INPUT_ACK
+ *   7 STREAM_END             u8 stream; closes an input stream, or stops reading an output stream
+ *   8 SIGNAL                 u8 number, u8 scope (0: process group, 1: whole tree)
+ *   9 FREEZE                 none; stops the whole tree
+ *  10 THAW                   none; resumes the whole tree
+ *  11 KILL                   none; kills the whole tree
+ *  12 STATS (ID 0)           none
+ *  13 HAND_OVER (ID 0)       u32 timeout ms; the daemon is about to replace itself with execve, keeping its PID and
+ *                            pipes. After HAND_OVER_ACK the keeper sends nothing until the new daemon's HELLO, which
+ *                            it answers with WELCOME and INHERITED.
+ *  14 RESIZE                 u16 terminal rows, u16 terminal columns
+ *
  * keeper to daemon
- *  64 WELCOME (body 0)            u32 version, u32 pid of the keeper
- *  65 STARTED                     u32 pid
- *  66 OUTPUT                      u8 stream (1 stdout, 2 stderr, 3 control), bytes
- *  67 EXITED                      u32 0 exit or 1 signal, u32 value, u64 user us, u64 system us, u64 peak memory bytes;
- *                                 after all output, when nothing that the body started is left; then u64, bit n - 1
- *                                 set when signal n came before its first process had ended, and u32 programs that it
- *                                 had started and that were ended with it
- *  68 REFUSED                     u32 stage, u32 errno, text; instead of STARTED
- *  69 LEASE_LAPSED                -; EXITED or LOST follows
- *  70 LOST                        -; its warden died; the body and all it started are gone
- *  71 ROOM                        u8 stream, u32 bytes of input taken
- *  72 USAGE                       u64 cpu us, u64 memory bytes, u32 processes; one for each body after one or more STATS
- *  73 ALIVE (body 0)              -; the answer to HEARTBEAT: a keeper that is silent is killed by the daemon
- *  74 FROZEN                      -; the answer to FREEZE: nothing of the body runs any more
- *  75 HANDED (body 0)             -; the answer to HAND_OVER
- *  76 HELD                        -; after a second WELCOME, one for each body that is here
- *  77 STOPPED                     -; it has a terminal and its first process has stopped, by Ctrl-Z or by itself
+ *  64 WELCOME (ID 0)         u32 version, u32 PID of the keeper
+ *  65 STARTED                u32 PID
+ *  66 OUTPUT                 u8 stream (1: stdout, 2: stderr, 3: control), bytes
+ *  67 EXITED                 u32 kind (0: exit code, 1: signal), u32 value, u64 user us, u64 system us, u64 peak memory
+ *                            bytes, u64 signals (bit n - 1: signal n was sent before the main process exited),
+ *                            u32 leftover programs killed; sent after all output, once all processes are gone
+ *  68 REFUSED                u32 stage, u32 errno, text; sent instead of STARTED
+ *  69 LEASE_EXPIRED          none; EXITED or LOST follows
+ *  70 LOST                   none; the warden died, and all processes of the workload are gone
+ *  71 INPUT_ACK              u8 stream, u32 bytes of input consumed
+ *  72 USAGE                  u64 CPU us, u64 memory bytes, u32 processes; one per workload after one or more STATS
+ *  73 ALIVE (ID 0)           none; answers HEARTBEAT. The daemon kills a keeper that does not answer.
+ *  74 FROZEN                 none; answers FREEZE once the workload's processes have stopped
+ *  75 HAND_OVER_ACK (ID 0)   none; answers HAND_OVER
+ *  76 INHERITED              none; one per existing workload, after the WELCOME that completes a handover
+ *  77 STOPPED                none; the main process of a workload with a terminal has stopped, by Ctrl-Z or by itself
+ *
+ * SPAWN flags:
+ *   1  stdin is a pipe
+ *   2  descriptors 3 and 4 are a control channel
+ *   4  the standard streams are a controlling terminal
+ *   8  with flag 4, stderr is a separate pipe
+ *
+ * In SPAWN, the limits 128 and 129 are the uid and gid to run as. These variables are removed from the environment:
+ *   MOSEY_UMASK                 the umask, in octal
+ *   MOSEY_LIMITS                soft limits, such as "stack=8388608 core=0"
+ *   MOSEY_STDOUT, MOSEY_STDERR  files that the workload writes to directly, if they can be opened
+ *   MOSEY_CGROUP                the directory of a cgroup to join, if possible
+ *   MOSEY_GROUPS                only with a uid: the supplementary groups
+ *   MOSEY_SESSION               only with a uid: the user name and the program that opens the PAM session
  */
 #define _GNU_SOURCE
 #include "slots.h"
@@ -129,7 +144,7 @@ static _Noreturn void protocol_error(const char *problem, const struct frame *fr
   kill_all_and_exit(2);
 }
 
-/* Room for more bodies than before; the slots that there are keep their places. */
+/* Existing slots keep their indices, which epoll events refer to. */
 static void grow_slots(const struct frame *frame, uint32_t workloads_max) {
   if (workloads_max <= keeper.workloads_max) return;
   struct slot *slots = calloc(SLOTS_PER_WORKLOAD * (size_t)workloads_max, sizeof *slots);
@@ -148,7 +163,7 @@ static void handle_hello(const struct frame *frame) {
   uint32_t workloads_max = get_u32(frame->payload + 8);
   keeper.idle_max = get_u32(frame->payload + 12);
   uint32_t frame_bytes_max = get_u32(frame->payload + 16);
-  if (frame_bytes_max != keeper.frame_bytes_max) slots_retire_idle(); /* they know the old bound */
+  if (frame_bytes_max != keeper.frame_bytes_max) slots_retire_idle(); /* they have the old limit */
   keeper.frame_bytes_max = frame_bytes_max;
   keeper.kill_timeout_ms = get_u32(frame->payload + 20);
   if (version != PROTOCOL_VERSION) protocol_error("the daemon uses a different protocol version", frame);
@@ -167,7 +182,7 @@ static void handle_hello(const struct frame *frame) {
     if (keeper.slots[i].state == BUSY || keeper.slots[i].state == DEAD) send_to_daemon(INHERITED, keeper.slots[i].workload, NULL, 0);
 }
 
-/* From HANDED on nothing is written that the daemon might read and take with it. */
+/* Nothing may be written after HAND_OVER_ACK: a frame that the old daemon read would be lost in its execve. */
 static void handle_hand_over(const struct frame *frame) {
   if (frame->size != 4) protocol_error("malformed HAND_OVER frame", frame);
   keeper.heartbeat_timeout_ms = get_u32(frame->payload);
@@ -212,7 +227,7 @@ static void handle_spawn(const struct frame *frame) {
   slot_begin_lease(slot, request.lease_boot_ns);
 }
 
-/* Once a turn, however many asked: a look through /proc takes milliseconds. */
+/* Runs at most once per event loop iteration, because a scan of /proc takes milliseconds. */
 static void report_usage(void) {
   keeper.usage_requested = false;
   struct process *processes;
@@ -269,13 +284,13 @@ static void handle_frame(const struct frame *frame) {
   }
   if (!is_well_formed(frame)) protocol_error("unknown or malformed frame", frame);
   struct slot *slot = slot_of(frame->workload);
-  if (!slot || slot->state != BUSY) return; /* it has just ended */
+  if (!slot || slot->state != BUSY) return; /* the workload has just finished */
   if (frame->type == SET_LEASE) {
     slot_set_lease(slot, frame);
   } else if (frame->type == KILL) {
     slot_kill(slot);
   } else {
-    /* What a warden has not taken yet is bounded by the windows; more is a daemon that ignores them. */
+    /* Flow control bounds the data queued for a warden, so an excess means that the daemon ignores the windows. */
     if (buffer_size(&slot->channel.out) + frame->size > 2 * INPUT_WINDOW_BYTES + keeper.frame_bytes_max)
       protocol_error("input exceeds the flow-control window", frame);
     slot_send(slot, frame);
@@ -297,9 +312,9 @@ static void read_from_daemon(void) {
   }
 }
 
-/* ---- the loop ---- */
+/* ---- event loop ---- */
 
-/* Moves stdin and stdout away from 0 and 1 and fills 0 to 9, which will be dup2's targets in the bodies. */
+/* Moves the daemon's pipes off descriptors 0 and 1, and reserves 0 to 9 as dup2 targets for workloads. */
 static void setup_descriptors(void) {
   keeper.daemon.in_fd = fcntl(0, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
   keeper.daemon.out_fd = fcntl(1, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
@@ -310,7 +325,7 @@ static void setup_descriptors(void) {
   }
   for (int fd = 0; fd < FIRST_FREE_FD; fd++)
     if (fd != STDERR_FILENO && fd != null) dup3(null, fd, O_CLOEXEC);
-  /* A pipe of the usual size holds less than one full frame; that they stay so is no fault. */
+  /* A default-sized pipe holds less than one full frame. Failing to enlarge it is harmless. */
   fcntl(keeper.daemon.in_fd, F_SETPIPE_SZ, PIPE_BYTES);
   fcntl(keeper.daemon.out_fd, F_SETPIPE_SZ, PIPE_BYTES);
   set_nonblocking(keeper.daemon.in_fd);
@@ -319,7 +334,7 @@ static void setup_descriptors(void) {
 
 static void initialize(void) {
   setup_descriptors();
-  setsid(); /* signals to the daemon's group pass it by */
+  setsid(); /* avoids signals sent to the daemon's process group */
   prctl(PR_SET_NAME, "mosd-keeper");
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   for (int number = 1; number <= 64; number++) signal(number, SIG_DFL);
@@ -344,8 +359,8 @@ static void initialize(void) {
 }
 
 /*
- * The daemon was silent for too long: unless its word lies in the pipe, or this keeper stood still itself (a paused
- * virtual machine, a frozen container), and the daemon most likely with it. Then it has as long again to speak.
+ * Reads the pipe first, in case a heartbeat is waiting there. If the keeper itself woke up late (a paused virtual
+ * machine or a frozen container), the daemon was probably paused too, so the timeout restarts.
  */
 static bool is_heartbeat_overdue(int64_t now, int64_t wakeup_ms) {
   if (now < keeper.heartbeat_deadline_ms) return false;
@@ -355,9 +370,9 @@ static bool is_heartbeat_overdue(int64_t now, int64_t wakeup_ms) {
   return now >= keeper.heartbeat_deadline_ms;
 }
 
-/* Deadlines other than leases; returns the ms until the next. */
+/* Handles all deadlines except leases. Returns the milliseconds until the next one. */
 static int run_timers(void) {
-  static int64_t wakeup_ms; /* when this was to be called again at the latest */
+  static int64_t wakeup_ms; /* the latest time at which this call was expected */
   int64_t now = monotonic_ms();
   bool overdue = is_heartbeat_overdue(now, wakeup_ms);
   int64_t next = keeper.heartbeat_deadline_ms;
@@ -385,14 +400,14 @@ static void dispatch(const struct epoll_event *event) {
   uint32_t source = event->data.u32;
   if (source >= EVENT_SLOT) {
     struct slot *slot = &keeper.slots[source - EVENT_SLOT];
-    if (slot->channel.in_fd < 0 || slot->state == FREE) return; /* closed by an earlier event of this turn */
+    if (slot->channel.in_fd < 0 || slot->state == FREE) return; /* closed by an earlier event of this batch */
     if (event->events & EPOLLOUT) slot_flush(slot);
     if (event->events & ~(uint32_t)EPOLLOUT) slot_read(slot);
     return;
   }
   switch (source) {
     case EVENT_DAEMON_IN: read_from_daemon(); break;
-    case EVENT_DAEMON_OUT: /* flushed at the end of every turn; an error shows there as well */
+    case EVENT_DAEMON_OUT: /* the event loop flushes on every iteration, which also detects errors */
       if (event->events & (EPOLLERR | EPOLLHUP)) kill_all_and_exit(0);
       break;
     case EVENT_SIGNAL: {

@@ -1,9 +1,9 @@
 /*
- * A user's session is opened by modules of the machine (PAM), which a static program can't load. So the first program of
- * such a body is mosd-session; it opens the session, leaves a process that will close it, and becomes the body's program.
+ * Starts a workload inside a PAM session. The statically linked keeper cannot load PAM modules, so it runs
+ * mosd-session, which opens the session, forks a holder process to close it later, and execs the workload's program.
  *
- *   warden -- PROGRAM (was mosd-session) -- what it starts
- *          \_ the holder of the session
+ *   warden -- PROGRAM (was mosd-session) -- descendants
+ *          \_ session holder
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -18,15 +18,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Where an administrator says what a session takes; without it there is none. */
+/* Sessions are opened only if the administrator has created this file. */
 #define PAM_CONFIG "/etc/pam.d/mosey"
 
 enum {
-  OPEN_TIMEOUT_MS = 60000, /* a home directory may be brought from elsewhere */
-  PASSED_FD_MIN = 64,          /* above all that dup2 aims at */
+  OPEN_TIMEOUT_MS = 60000, /* a module may have to fetch a remote home directory */
+  PASSED_FD_MIN = 64,      /* above all dup2 targets */
 };
 
-/* What the new program is to find open: the request, where to report, what to wait for, and its streams. */
+/* The descriptors passed to mosd-session: the SPAWN payload, the report pipe, the hold pipe and five streams. */
 enum { REQUEST_FD, REPORT_FD, HOLD_FD, STREAM_FDS, PASSED_FDS = STREAM_FDS + 5 };
 
 bool session_is_required(const struct spawn *spawn) { return spawn->session && access(PAM_CONFIG, R_OK) == 0; }
@@ -38,7 +38,7 @@ static int request_file(const struct frame *frame) {
   return -1;
 }
 
-/* The last word that is told before the other end is closed: which is when the program runs, or can't. */
+/* Reads reports until the pipe closes, which happens when the program has started or has failed to start. */
 static void read_reports(int report, pid_t *holder, struct failure *failure) {
   struct session_report message;
   int64_t deadline = monotonic_ms() + OPEN_TIMEOUT_MS;

@@ -1,4 +1,4 @@
-/* The wardens as the keeper sees them: forking, hearing, burying them, and the leases of what they run. */
+/* The keeper's management of wardens: forks and reaps them, forwards their frames, and enforces leases. */
 #define _GNU_SOURCE
 #include "slots.h"
 
@@ -19,7 +19,7 @@ void slot_flush(struct slot *slot) {
     buffer_free(&slot->channel.out);
     return;
   }
-  channel_flush(&slot->channel); /* a failure shows as its end, with what it still said */
+  channel_flush(&slot->channel); /* a failure shows up as end of file, after the warden's remaining frames */
   bool wants_write = buffer_size(&slot->channel.out) > 0;
   if (wants_write == slot->wants_write) return;
   slot->wants_write = wants_write;
@@ -41,7 +41,7 @@ static struct slot *slot_in_state(enum slot_state state) {
   return NULL;
 }
 
-/* The new process keeps its socket and what stands in for 0 to 9, nothing of the keeper's. */
+/* Closes the keeper's descriptors in the new process. Only the warden's socket and the reserved 0 to 9 stay open. */
 static _Noreturn void become_warden(int fd) {
   if (fd != FIRST_FREE_FD) {
     dup3(fd, FIRST_FREE_FD, O_CLOEXEC);
@@ -76,7 +76,7 @@ static struct slot *fork_warden(void) {
 }
 
 static void close_slot(struct slot *slot) {
-  close(slot->channel.in_fd); /* leaves epoll by itself */
+  close(slot->channel.in_fd); /* also removes the socket from epoll */
   buffer_free(&slot->channel.in);
   buffer_free(&slot->channel.out);
   slot->channel.in_fd = slot->channel.out_fd = -1;
@@ -84,7 +84,7 @@ static void close_slot(struct slot *slot) {
 
 static void retire(struct slot *slot) {
   keeper.idle_count--;
-  slot->state = RETIRING; /* it ends at the end of its socket */
+  slot->state = RETIRING; /* the warden exits when its socket closes */
   close_slot(slot);
 }
 
@@ -131,7 +131,7 @@ static void expire_lease(struct slot *slot) {
   slot_kill(slot);
 }
 
-/* Passes on what a warden says, and learns from it when the body has ended. */
+/* Also releases the slot when a frame shows that the workload has finished. */
 static void forward_warden_frames(struct slot *slot) {
   struct frame frame;
   int result;
@@ -139,7 +139,7 @@ static void forward_warden_frames(struct slot *slot) {
     if (frame.type != LEASE_EXPIRED)
       channel_send(&keeper.daemon, frame.type, frame.workload, frame.payload, frame.size);
     else if (!slot->lease_expired)
-      expire_lease(slot); /* the warden was sooner */
+      expire_lease(slot); /* the warden noticed the expiry first */
     bool ended = frame.type == EXITED || frame.type == REFUSED;
     buffer_consume(&slot->channel.in, HEADER_BYTES + frame.size);
     if (ended && slot->state == BUSY) become_idle(slot);
@@ -151,7 +151,7 @@ static void forward_warden_frames(struct slot *slot) {
 void slot_read(struct slot *slot) {
   enum fill fill = channel_fill(&slot->channel);
   if (fill == FILL_DATA) forward_warden_frames(slot);
-  /* Its death is dealt with when it is reaped; until then there is nothing more to hear. */
+  /* The slot is cleaned up when the warden is reaped. Until then, its socket must not be polled. */
   if (fill == FILL_EOF && slot->state != RETIRING) {
     kill(slot->pid, SIGKILL);
     epoll_ctl(keeper.epoll, EPOLL_CTL_DEL, slot->channel.in_fd, NULL);
@@ -176,7 +176,7 @@ static void handle_warden_exit(struct slot *slot) {
     slot->state = FREE;
     return;
   }
-  /* The kernel has killed the body; what that had started is ours now. */
+  /* The kernel has killed the workload's main process, and the keeper has adopted the others. */
   slot->state = DEAD;
   slot->kill_deadline_ms = 0;
   keeper.orphan_scan_due_ms = monotonic_ms();
@@ -196,7 +196,7 @@ static struct slot *slot_with_warden(pid_t pid) {
 }
 
 void slots_reap(void) {
-  /* A warden may have died of its lease, which is then told first. */
+  /* A warden may have been killed by its lease watchdog. LEASE_EXPIRED must then be reported before LOST. */
   if (keeper.lease_armed_ns && keeper.lease_armed_ns <= boot_ns()) slots_enforce_leases();
   pid_t pid;
   while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
@@ -216,8 +216,8 @@ void slots_kill_orphans(void) {
   size_t alive = tree_kill(keeper.pid, excluded, count);
   slots_reap();
   /*
-   * A look may miss what lives for less than the look takes. But whatever it was, it ends as a child
-   * of ours: so nobody is left only if no orphan has ended since the last look either.
+   * A scan can miss short-lived processes, but the keeper still reaps them. So all orphans are gone only if the scan
+   * found none and none was reaped since the previous scan.
    */
   bool all_gone = alive == 0 && keeper.orphans_reaped == keeper.orphans_reaped_at_scan;
   keeper.orphans_reaped_at_scan = keeper.orphans_reaped;
@@ -225,7 +225,7 @@ void slots_kill_orphans(void) {
   if (!all_gone) return;
   struct slot *slot;
   while ((slot = slot_in_state(DEAD))) {
-    /* Only now: who hears "lost" may start it again elsewhere. */
+    /* LOST must wait until all processes are gone, because the task may then be restarted on another node. */
     send_to_daemon(LOST, slot->workload, NULL, 0);
     *slot = (struct slot){.state = FREE};
     keeper.busy_count--;
@@ -251,14 +251,14 @@ void slots_enforce_leases(void) {
 
 void slot_begin_lease(struct slot *slot, uint64_t lease_boot_ns) {
   slot->lease_boot_ns = lease_boot_ns;
-  /* A timer that is too early does no harm: it sets the right one. */
+  /* A timer that fires too early is harmless, because its handler rearms it. */
   if (lease_boot_ns && (!keeper.lease_armed_ns || lease_boot_ns < keeper.lease_armed_ns)) slots_enforce_leases();
 }
 
 void slot_set_lease(struct slot *slot, const struct frame *frame) {
   if (slot->lease_expired) return;
   if (slot->lease_boot_ns && slot->lease_boot_ns <= boot_ns()) {
-    expire_lease(slot); /* too late: its home may have counted on the lapse already */
+    expire_lease(slot); /* the renewal is too late: the home may already have acted on the expiry */
     return;
   }
   slot_begin_lease(slot, get_u64(frame->payload));

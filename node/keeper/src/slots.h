@@ -1,4 +1,4 @@
-/* The state of the keeper, shared by mosd-keeper.c (the daemon's side) and slots.c (the wardens' side). */
+/* The keeper's state, shared by mosd-keeper.c (which talks to the daemon) and slots.c (which manages the wardens). */
 #ifndef MOSEY_SLOTS_H
 #define MOSEY_SLOTS_H
 
@@ -6,8 +6,8 @@
 
 enum {
   WORKLOADS_MAX = 4096,
-  SLOTS_PER_WORKLOAD = 2, /* a warden that retires keeps its place until it is reaped */
-  /* epoll data below this are the keeper's own descriptors, above it the index of a slot */
+  SLOTS_PER_WORKLOAD = 2, /* a retiring warden occupies its slot until it is reaped */
+  /* Event sources in epoll data. The warden in slot i has EVENT_SLOT + i. */
   EVENT_DAEMON_IN = 0,
   EVENT_DAEMON_OUT,
   EVENT_SIGNAL,
@@ -17,7 +17,7 @@ enum {
 
 enum slot_state { FREE, IDLE, BUSY, RETIRING, DEAD };
 
-/* A warden and the body it runs. */
+/* A warden and the workload that it runs. */
 struct slot {
   enum slot_state state;
   pid_t pid;
@@ -25,8 +25,8 @@ struct slot {
   bool wants_write;
   bool hung_up; /* the socket reached end of file and is no longer registered with epoll */
   uint64_t workload;
-  uint64_t lease_boot_ns; /* 0: needs none */
-  int64_t kill_deadline_ms;    /* when the patience with a kill ends; 0: none under way */
+  uint64_t lease_boot_ns;   /* lease expiry on CLOCK_BOOTTIME; 0: no lease needed */
+  int64_t kill_deadline_ms; /* when the keeper kills the warden itself; 0: no kill in progress */
   bool lease_expired;
 };
 
@@ -34,41 +34,41 @@ struct keeper {
   struct channel daemon;
   int epoll, signals, lease_timer;
   pid_t pid;
-  bool hello_received, in_handover, daemon_wants_write, usage_requested; /* held: between two daemons */
+  bool hello_received, in_handover, daemon_wants_write, usage_requested; /* in_handover: from HAND_OVER to HELLO */
   uint32_t heartbeat_timeout_ms, workloads_max, idle_max, frame_bytes_max, kill_timeout_ms;
-  int64_t heartbeat_deadline_ms, orphan_scan_due_ms; /* on the monotonic clock; orphans: 0 when none are known */
+  int64_t heartbeat_deadline_ms, orphan_scan_due_ms; /* on CLOCK_MONOTONIC; 0: no orphan scan is due */
   uint64_t lease_armed_ns;
-  uint64_t orphans_reaped, orphans_reaped_at_scan; /* ever; and as of the last look for them */
-  struct slot *slots; /* SLOTS_PER_BODY for each of bodies_max */
+  uint64_t orphans_reaped, orphans_reaped_at_scan; /* the running total, and its value at the last orphan scan */
+  struct slot *slots;                              /* SLOTS_PER_WORKLOAD * workloads_max entries */
   uint32_t slot_count, busy_count, idle_count;
 };
 
 extern struct keeper keeper;
 
-/* Kills all that is below the keeper and exits. */
+/* Kills all descendants of the keeper and exits. */
 _Noreturn void kill_all_and_exit(int code);
 void epoll_update(int operation, int fd, uint32_t events, uint32_t source);
 void send_to_daemon(uint8_t type, uint64_t workload, const void *payload, size_t size);
 
 struct slot *slot_of(uint64_t workload);
-/* A warden for one more body: an idle one or a new one. NULL with errno set when there can be none. */
+/* Assigns an idle or newly forked warden to the workload. Returns NULL and sets errno on failure. */
 struct slot *slot_acquire(uint64_t workload);
 void slot_send(struct slot *slot, const struct frame *frame);
 void slot_flush(struct slot *slot);
-/* Kills the body by its warden, and by the keeper should the warden not manage in time. */
+/* Asks the warden to kill its workload. After kill_timeout_ms the keeper kills the warden instead. */
 void slot_kill(struct slot *slot);
-/* Reads what a warden says and passes it on. */
+/* Reads frames from a warden and forwards them to the daemon. */
 void slot_read(struct slot *slot);
-/* Of a body that is just being started: its warden has it with the order to. */
+/* Records a lease without notifying the warden, which gets the initial lease in the SPAWN frame. */
 void slot_begin_lease(struct slot *slot, uint64_t lease_boot_ns);
-/* Tells the warden too. */
+/* Applies a SET_LEASE frame and forwards it to the warden, unless the lease has already expired. */
 void slot_set_lease(struct slot *slot, const struct frame *frame);
-/* Ends what may no longer run, and sets the timer for the next one. */
+/* Kills the workloads whose lease has expired, and arms the timer for the next expiry. */
 void slots_enforce_leases(void);
 void slots_reap(void);
-/* Ends the wardens that run nothing. */
+/* Makes all idle wardens exit. */
 void slots_retire_idle(void);
-/* Whoever is a child of the keeper and no warden belongs to a body without one. */
+/* Kills the processes that the keeper has adopted from dead wardens, and reports LOST once all are gone. */
 void slots_kill_orphans(void);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The terminal of a body. Its warden leads the session that the terminal controls, as a shell does, and the body is a
- * job in the foreground: so Ctrl-Z stops it, and the warden is told.
+ * The pseudo-terminal of a workload. Like a shell, the warden leads the terminal's session and runs the workload as the
+ * foreground job, so Ctrl-Z stops the workload and the warden is notified.
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -20,14 +20,14 @@ bool terminal_open(uint16_t rows, uint16_t columns, int *master, int *slave) {
   set_nonblocking(*master);
   *slave = open(name, O_RDWR | O_NOCTTY | O_CLOEXEC);
   if (*slave < 0 || !terminal_resize(*master, rows, columns)) return false;
-  /* For good; the terminal leaves the session by itself when our end of it is closed. */
+  /* The warden stays a session leader. Closing the master detaches the terminal from the session. */
   if (getsid(0) != getpid()) setsid();
-  signal(SIGCHLD, SIG_DFL); /* the keeper did not want to hear of stops */
+  signal(SIGCHLD, SIG_DFL); /* clears the SA_NOCLDSTOP inherited from the keeper */
   return ioctl(*slave, TIOCSCTTY, 0) == 0;
 }
 
 bool terminal_resize(int master, uint16_t rows, uint16_t columns) {
   struct winsize size = {.ws_row = rows, .ws_col = columns};
-  /* The kernel sends SIGWINCH to whoever is in the foreground; of a pipe it refuses this. */
+  /* The kernel sends SIGWINCH to the foreground process group. On a pipe, the call fails. */
   return ioctl(master, TIOCSWINSZ, &size) == 0;
 }

@@ -1,12 +1,12 @@
 /*
- * The processes below one process, found by their parents in /proc.
+ * Finds the descendants of a process through the parent PIDs in /proc.
  *
- * A scan is a picture of something that moves: while it is taken, processes fork and end. Two facts
- * make it enough. What is stopped does not fork; so stopping what was seen and looking again comes
- * to an end even against a program that forks without pause. And whoever loses its parent is
- * adopted by the nearest subreaper above it, so nobody leaves the tree of a warden but by dying.
- * What lives for less than a scan takes is met by its parent being gone: it is a child of the root
- * then, and the list of children is read in no time.
+ * A scan is not atomic: processes fork and exit while it runs. Two facts make it sufficient. First, a stopped process
+ * cannot fork, so repeatedly stopping and rescanning terminates even if a program forks continuously. Second, the
+ * nearest subreaper adopts orphans, so no live process can leave a warden's tree.
+ *
+ * A chain of processes that fork and exit faster than a scan is caught through adoption: each becomes a child of the
+ * root, whose list of children can be read much faster than all of /proc.
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -22,17 +22,17 @@
 #include <unistd.h>
 
 enum {
-  /* A process in an uninterruptible call does not stop; after this many looks the rest goes on without it. */
+  /* A process in uninterruptible sleep does not stop, so a freeze gives up on it after this many scans. */
   FREEZE_ROUNDS_MAX = 64,
   CHILD_LIST_PASSES = 8,
-  /* In the flags of /proc/PID/stat (PF_EXITING): it runs no code of its own any more. */
+  /* PF_EXITING in the flags of /proc/PID/stat: the process runs no more user code. */
   FLAG_EXITING = 4,
 };
 
 static struct process *scanned;
 static size_t scanned_capacity;
 
-/* Reads state, parent, cpu and memory from the text of /proc/PID/stat; the name in it may hold anything. */
+/* Parses /proc/PID/stat. The command name may contain any character, including ')'. */
 static bool parse_stat(char *text, struct process *process) {
   char *rest = strrchr(text, ')');
   if (!rest) return false;
@@ -104,7 +104,7 @@ static bool contains(const pid_t *pids, size_t count, pid_t pid) {
 size_t tree_select(struct process *processes, size_t count, pid_t root, const pid_t *excluded, size_t excluded_count) {
   size_t selected = 0;
   bool changed = true;
-  /* Usually one pass: ids grow from parent to child. Another one where they have wrapped round. */
+  /* One pass usually finds all, because children have higher PIDs than their parents unless PIDs have wrapped. */
   while (changed) {
     changed = false;
     for (size_t i = 0; i < count; i++) {
@@ -132,7 +132,7 @@ static bool is_stopped_or_dead(const struct process *process) {
   return is_dead(process) || process->state == 'T' || process->state == 't';
 }
 
-/* Stops the children of root. Where the kernel keeps no such list the scan has to do. */
+/* Stops the children of root. On a kernel without the "children" file, only the full scan finds them. */
 static void stop_children(pid_t root, const pid_t *excluded, size_t excluded_count) {
   char path[64], text[4096];
   snprintf(path, sizeof path, "/proc/%d/task/%d/children", root, root);
@@ -142,14 +142,14 @@ static void stop_children(pid_t root, const pid_t *excluded, size_t excluded_cou
   close(fd);
   if (size <= 0) return;
   text[size] = 0;
-  /* Each id is followed by a space; one that was cut off is not. */
+  /* Each complete PID is followed by a space, so a truncated one is skipped. */
   for (char *end, *from = text; (end = strchr(from, ' ')); from = end + 1) {
     pid_t child = atoi(from);
     if (child > 1 && !contains(excluded, excluded_count, child)) kill(child, SIGSTOP);
   }
 }
 
-/* Leaves the last picture in *processes. */
+/* Stores the last scan in *processes and returns its length. */
 static size_t freeze(pid_t root, const pid_t *excluded, size_t excluded_count, struct process **processes) {
   size_t count = 0;
   for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {

@@ -1,15 +1,14 @@
 /*
- * A warden runs one body at a time, and is used again for the next.
+ * A warden is a child of the keeper that supervises one workload at a time, and is reused for the next.
  *
- *   idle --SPAWN--> running --the body's first process ends--> ending --nobody is left--> draining
- *   draining --its output is forwarded: EXITED--> idle
+ *   idle --SPAWN--> running --main process exits--> terminating --no process is left--> draining
+ *   draining --all output is forwarded: EXITED--> idle
  *
- * It is a subreaper: whatever the body starts, and however that detaches itself, stays below it. So
- * "nobody is left" is what wait4 says (ECHILD), no guess. When the keeper dies it gets SIGTERM, ends
- * everything below it and then itself.
+ * The warden is a subreaper, so even daemonized processes remain its descendants, and ECHILD from wait4 proves that no
+ * process is left. When the keeper dies, the warden gets SIGTERM, kills its descendants and exits.
  *
- * It guards the lease of its body as the keeper does, because a keeper can be stopped. So can a warden; then the
- * kernel ends it a little later, and with it the body.
+ * The warden enforces the lease independently, because the keeper may be stopped. If the warden is stopped too, a
+ * watchdog timer in the kernel kills it shortly after the expiry, which kills the workload's main process.
  */
 #define _GNU_SOURCE
 #include "keeper.h"
@@ -32,14 +31,14 @@
 #include <unistd.h>
 
 enum {
-  SESSION_CLOSE_TIMEOUT_MS = 10000, /* to close one may take this long */
-  AUTOGROUP_DELAY_MS = 15,  /* a shorter body is not worth the call */
-  AUTOGROUP_RETRY_MS = 150, /* the kernel lets a user do it ten times a second in all */
+  SESSION_CLOSE_TIMEOUT_MS = 10000,
+  AUTOGROUP_DELAY_MS = 15,  /* shorter workloads are not worth the call */
+  AUTOGROUP_RETRY_MS = 150, /* the kernel allows ten unprivileged changes per second, system-wide */
   KILL_RETRY_MS = 5,
   KILL_RETRY_MS_MAX = 1000,
-  WATCHDOG_DELAY_MS = 100, /* after the lease; a home waits longer than that (its margin) */
-  GRACE_PERIOD_MS = 100,    /* helpers that end because their program has ended do so within this ... */
-  GRACE_PERIODS_MAX = 10,   /* ... unless the processor is busy */
+  WATCHDOG_DELAY_MS = 100, /* counted from lease expiry; shorter than the home's safety margin */
+  GRACE_PERIOD_MS = 100,   /* time for helper processes to exit after the main process */
+  GRACE_PERIODS_MAX = 10,  /* the grace period repeats while they may be waiting for a CPU */
 };
 
 struct output {
@@ -50,7 +49,7 @@ struct output {
 struct input {
   int fd;
   uint8_t stream;
-  bool open, closing; /* open: the body asked for it; ending: close once all is written */
+  bool open, closing; /* open: SPAWN requested this stream; closing: close it once the buffer is written */
   struct buffer bytes;
 };
 
@@ -58,23 +57,23 @@ static struct channel keeper;
 static size_t frame_bytes_max;
 static int signals = -1;
 
-static uint64_t workload; /* 0: idle */
+static uint64_t workload; /* the workload ID, or 0 while idle */
 static pid_t main_pid;
 static bool main_exited, childless, killing, frozen;
-static bool has_terminal; /* its session is ours */
-static bool reaped_any; /* since the last attempt to kill */
+static bool has_terminal; /* if so, the workload runs in the warden's session */
+static bool reaped_any;   /* since the last kill attempt */
 static int main_status, grace_periods;
-static uint64_t signals_sent;         /* bit n - 1: signal n was sent while the first process could hear it */
-static uint32_t leftovers_killed; /* programs that it had started and that still ran when it had ended */
-static pid_t session_holder; /* a child of ours that closes the session of its user; 0: there is none */
-static int session_hold_fd = -1; /* it does so when this is closed */
-static int64_t session_deadline; /* when it should have */
+static uint64_t signals_sent;     /* bit n - 1: signal n was sent while the main process was alive */
+static uint32_t leftovers_killed; /* programs that were still running after the main process exited */
+static pid_t session_holder;      /* the process that closes the PAM session, or 0 */
+static int session_hold_fd = -1;  /* closing this makes the holder close the session */
+static int64_t session_deadline;  /* when the holder is killed if it has not exited */
 static struct rusage usage;
 static struct output outputs[3]; /* stdout, stderr, control */
 static struct input inputs[2];   /* stdin, control */
 static uint32_t credits[2];      /* stdout with stderr, control */
 static int nice_value;
-static int64_t autogroup_due, kill_due; /* on the monotonic clock, in ms; 0: not due */
+static int64_t autogroup_due, kill_due; /* ms on CLOCK_MONOTONIC; 0: not scheduled */
 static int kill_delay_ms;
 static int lease_timer = -1;
 static timer_t watchdog;
@@ -89,7 +88,7 @@ static void close_fd(int *fd) {
 
 static _Noreturn void kill_tree_and_exit(int code) {
   close_fd(&session_hold_fd);
-  /* The retries are for forks and orphans that a scan missed; what can't be killed is the keeper's. */
+  /* The retries catch forks and orphans that a scan missed. The keeper adopts any process that survives them. */
   for (int round = 0; round < 200; round++) {
     pid_t reaped;
     while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0) continue;
@@ -104,7 +103,7 @@ static void flush(void) {
   if (!channel_flush(&keeper)) kill_tree_and_exit(1);
 }
 
-/* ---- the end of a body ---- */
+/* ---- workload termination ---- */
 
 static void add_usage(const struct rusage *child_usage) {
   timeradd(&usage.ru_utime, &child_usage->ru_utime, &usage.ru_utime);
@@ -112,7 +111,7 @@ static void add_usage(const struct rusage *child_usage) {
   if (child_usage->ru_maxrss > usage.ru_maxrss) usage.ru_maxrss = child_usage->ru_maxrss;
 }
 
-/* Nobody of its user's is left: its session ends. What does not close in time is killed like all else. */
+/* Called once the user's processes are gone. A holder that misses the deadline is killed like any other process. */
 static void close_session(void) {
   int64_t now = monotonic_ms();
   if (session_hold_fd >= 0) {
@@ -125,7 +124,7 @@ static void close_session(void) {
 static void start_killing(void) {
   size_t alive = tree_kill(getpid(), &session_holder, session_holder != 0);
   if (session_holder && alive == 0) close_session();
-  /* Patient only with what does not die (an uninterruptible call); what still forks is met again at once. */
+  /* Backs off only while nothing dies (uninterruptible sleep). A tree that still forks is retried quickly. */
   if (!killing || reaped_any) kill_delay_ms = KILL_RETRY_MS;
   killing = true;
   reaped_any = false;
@@ -133,7 +132,7 @@ static void start_killing(void) {
   kill_delay_ms = kill_delay_ms * 2 > KILL_RETRY_MS_MAX ? KILL_RETRY_MS_MAX : kill_delay_ms * 2;
 }
 
-/* The program has ended. What only follows it is given a moment; whatever else it has started is ended. */
+/* Runs after the main process has exited. Extends the grace period if others may be about to exit, then kills them. */
 static void kill_leftovers(void) {
   bool busy;
   uint32_t remaining = tree_count_children(getpid(), session_holder, &busy);
@@ -150,13 +149,13 @@ static void kill_leftovers(void) {
   start_killing();
 }
 
-/* ---- its lease ---- */
+/* ---- lease ---- */
 
 static struct itimerspec one_shot_at(uint64_t ns) {
   return (struct itimerspec){.it_value = {(time_t)(ns / 1000000000u), (long)(ns % 1000000000u)}};
 }
 
-/* 0: it needs none. */
+/* An expiry of 0 means no lease, and disarms the timers. */
 static void set_lease(uint64_t expiry_boot_ns) {
   static bool armed;
   if (!armed && !expiry_boot_ns) return;
@@ -171,7 +170,7 @@ static void set_lease(uint64_t expiry_boot_ns) {
 static void check_lease_timer(void) {
   uint64_t expirations;
   if (read(lease_timer, &expirations, sizeof expirations) != sizeof expirations || !workload) return;
-  set_lease(0); /* it is awake: the last resort would cut off the killing */
+  set_lease(0); /* disarms the watchdog, which could kill the warden before it has killed the whole tree */
   channel_send(&keeper, LEASE_EXPIRED, workload, NULL, 0);
   start_killing();
 }
@@ -198,7 +197,7 @@ static void reset_workload(void) {
     inputs[i].open = false;
     buffer_free(&inputs[i].bytes);
   }
-  /* What lowered the group of a body in our session lowered us. */
+  /* A workload with a terminal shared the warden's autogroup, whose nice value must now be reset. */
   autogroup_due = has_terminal && nice_value > 0 ? monotonic_ms() : 0;
   workload = 0;
   main_pid = 0;
@@ -210,13 +209,13 @@ static void reset_workload(void) {
   set_lease(0);
 }
 
-/* ---- bytes from and to the body ---- */
+/* ---- workload input and output ---- */
 
-/* False when there was nothing to read (then the pipe may have been closed). */
+/* Returns false if nothing was read. Closes the pipe at end of file or on an error. */
 static bool forward_output(struct output *output) {
   uint32_t *credit = credit_of(output);
   size_t size = *credit < CHUNK_BYTES ? *credit : CHUNK_BYTES;
-  /* Straight into the frame: header and stream first, taken back if nothing comes. */
+  /* Reads directly into the outgoing frame. The header is written first, and removed if there is no data. */
   struct buffer *out = &keeper.out;
   size_t frame_offset = buffer_size(out);
   channel_header(&keeper, OUTPUT, workload, 1 + size);
@@ -248,12 +247,12 @@ static void write_input(struct input *input) {
       buffer_consume(&input->bytes, (size_t)written);
       acknowledge_input(input, (size_t)written);
     } else if (written < 0 && errno != EAGAIN && errno != EINTR) {
-      close_fd(&input->fd); /* the body has closed its end */
+      close_fd(&input->fd); /* the workload has closed its end */
     }
   }
   buffered = buffer_size(&input->bytes);
   if (input->fd < 0 && buffered > 0) {
-    /* Nobody will read it; the sender must not wait for room for ever. */
+    /* Discarded input is acknowledged too, or the sender would block forever. */
     acknowledge_input(input, buffered);
     buffer_consume(&input->bytes, buffered);
   }
@@ -261,8 +260,8 @@ static void write_input(struct input *input) {
 }
 
 /*
- * Once nobody is left, what the pipes still hold is all there will ever be. It waits for credit; a
- * pipe that an outsider was handed is not waited for.
+ * Forwards the output left in the pipes after all processes have exited, and sends EXITED. Returns early if it needs
+ * more credit. Does not wait for end of file, because a process outside the workload may hold a pipe open.
  */
 static void drain_and_report(void) {
   for (size_t i = 0; i < 3; i++) {
@@ -282,7 +281,7 @@ static void drain_and_report(void) {
   reset_workload();
 }
 
-/* After what it wrote before: whoever sits at its terminal gets another one back. */
+/* Forwards pending output first, because the user gets the local terminal back after STOPPED. */
 static void report_stop(void) {
   for (size_t i = 0; i < 2; i++)
     while (outputs[i].fd >= 0 && *credit_of(&outputs[i]) > 0 && forward_output(&outputs[i])) continue;
@@ -316,7 +315,7 @@ static void reap(void) {
   if (main_exited && !childless && !killing && !kill_due) kill_due = monotonic_ms() + (session_holder ? 0 : GRACE_PERIOD_MS);
 }
 
-/* ---- starting a body ---- */
+/* ---- starting a workload ---- */
 
 static void refuse_spawn(uint64_t workload_id, const struct failure *failure) {
   uint8_t payload[8 + 128];
@@ -328,7 +327,7 @@ static void refuse_spawn(uint64_t workload_id, const struct failure *failure) {
   channel_send(&keeper, REFUSED, workload_id, payload, 8 + size);
 }
 
-/* One pipe: the end for the body goes to *theirs, ours is non-blocking. */
+/* Only the warden's end is non-blocking. */
 static bool open_pipe(int *warden_fd, int *child_fd, bool workload_reads) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) < 0) return false;
@@ -338,7 +337,7 @@ static bool open_pipe(int *warden_fd, int *child_fd, bool workload_reads) {
   return true;
 }
 
-/* What the body writes to its terminal comes as stdout; its end is for stdin as well. */
+/* Terminal output is forwarded as stdout, and stdin is written to the same master. */
 static bool open_terminal(const struct spawn *spawn, int child_fds[5]) {
   if (!terminal_open(spawn->rows, spawn->columns, &outputs[0].fd, &child_fds[0])) return false;
   inputs[0].fd = fcntl(outputs[0].fd, F_DUPFD_CLOEXEC, FIRST_FREE_FD);
@@ -360,7 +359,7 @@ static bool open_streams(const struct spawn *spawn, int child_fds[5]) {
   return opened;
 }
 
-/* Whoever opens /dev/stderr opens the pipe anew, and needs the right to. */
+/* Opening /dev/stderr reopens the pipe, so the job's user needs permission on the pipe itself. */
 static void chown_streams(const int child_fds[5], const struct identity *owner) {
   for (size_t i = 0; owner->switches_user && i < 5; i++)
     if (child_fds[i] >= 0 && fchown(child_fds[i], owner->user, (gid_t)-1) < 0) log_error("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
@@ -408,8 +407,8 @@ static void handle_spawn(const struct frame *frame) {
 }
 
 /*
- * setsid gave the body a scheduling group of its own, within which alone nice counts: against the
- * daemon only the value of the group does. Without a body it is ours.
+ * setsid puts the workload into its own autogroup. A process's nice value counts only within that group, so the group's
+ * value must be set to yield CPU time to the daemon. While idle, this resets the warden's own autogroup.
  */
 static void set_autogroup_nice(void) {
   char path[64], value[16];
@@ -440,7 +439,10 @@ static void accept_input(const struct frame *frame) {
   write_input(input);
 }
 
-/* Input ends after what was sent. Who writes what nobody reads learns it as from any pipe; a terminal stays. */
+/*
+ * Closes an input once its buffer is written. Closes an output at once, so that writers get SIGPIPE, unless that output
+ * is a terminal.
+ */
 static void end_stream(uint8_t stream) {
   if (stream == STREAM_STDOUT || stream == STREAM_STDERR) {
     if (stream == STREAM_STDERR || !has_terminal) close_fd(&outputs[stream - STREAM_STDOUT].fd);
@@ -458,7 +460,7 @@ static void add_credit(const struct frame *frame) {
   *credit = increment > CREDIT_BYTES_MAX - *credit ? CREDIT_BYTES_MAX : *credit + increment;
 }
 
-/* Who has ended, or is about to, does so by itself, whatever it is sent now. */
+/* A signal sent to a process that is already exiting did not cause the exit, so it is not recorded. */
 static void record_signal(int number) {
   if (!main_exited && !is_exiting(main_pid)) signals_sent |= (uint64_t)1 << (number - 1);
 }
@@ -477,7 +479,7 @@ static void handle_frame(const struct frame *frame) {
     handle_spawn(frame);
     return;
   }
-  if (frame->workload != workload || workload == 0) return; /* meant for one that has just ended */
+  if (frame->workload != workload || workload == 0) return; /* the frame is for a workload that has just finished */
   switch (frame->type) {
     case CREDIT: add_credit(frame); break;
     case INPUT: accept_input(frame); break;
@@ -494,7 +496,7 @@ static void handle_frame(const struct frame *frame) {
       tree_signal(getpid(), SIGCONT);
       break;
     case KILL:
-      check_lease_timer(); /* if that is the reason: before the last resort can cut off the killing */
+      check_lease_timer(); /* if the lease has expired, disarms the watchdog before it can interrupt the kill */
       record_signal(SIGKILL);
       start_killing();
       break;
@@ -524,7 +526,7 @@ static void read_signals(void) {
   if (workload) reap();
 }
 
-/* ---- the loop ---- */
+/* ---- event loop ---- */
 
 static void initialize(int fd, pid_t keeper_pid) {
   prctl(PR_SET_NAME, "mosd-warden");
@@ -535,9 +537,9 @@ static void initialize(int fd, pid_t keeper_pid) {
   sigemptyset(&mask);
   sigaddset(&mask, SIGCHLD);
   sigaddset(&mask, SIGTERM);
-  sigaddset(&mask, SIGHUP);  /* a terminal was closed that our session had */
-  sigaddset(&mask, SIGTTOU); /* a body takes it, from the background */
-  /* What is typed at a body's terminal, which may put us into its foreground. */
+  sigaddset(&mask, SIGHUP);  /* sent when the session's terminal is closed */
+  sigaddset(&mask, SIGTTOU); /* a workload calls tcsetpgrp from the background */
+  /* Keyboard signals, in case the warden becomes the foreground process group of a workload's terminal. */
   sigaddset(&mask, SIGINT);
   sigaddset(&mask, SIGQUIT);
   sigaddset(&mask, SIGTSTP);
@@ -545,7 +547,7 @@ static void initialize(int fd, pid_t keeper_pid) {
   signals = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
   lease_timer = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
   if (signals < 0 || lease_timer < 0) _exit(4);
-  /* Needs nobody to run; without it only a warden that is stopped together with its keeper outlives a lease. */
+  /* The watchdog works even on a stopped process. It is needed only if the warden and the keeper are both stopped. */
   struct sigevent kill_self = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL};
   has_watchdog = timer_create(CLOCK_BOOTTIME, &kill_self, &watchdog) == 0;
   keeper = (struct channel){.in_fd = fd, .out_fd = fd};
@@ -574,7 +576,7 @@ _Noreturn void warden_run(int fd, pid_t keeper_pid, size_t size_max) {
   frame_bytes_max = size_max;
   initialize(fd, keeper_pid);
   while (true) {
-    /* Watched only while something can be done: a descriptor of -1 is skipped. */
+    /* Polls outputs only with credit, and inputs only with buffered data. poll ignores a descriptor of -1. */
     struct pollfd polled[8] = {{.fd = fd, .events = (short)(POLLIN | (buffer_size(&keeper.out) ? POLLOUT : 0))},
                                {.fd = signals, .events = POLLIN}};
     for (size_t i = 0; i < 3; i++)

@@ -1,4 +1,4 @@
-/* One spawn request: its layout is in mosd-keeper.c; starting it is one vfork. */
+/* Parses a SPAWN request and starts its workload with a single vfork. mosd-keeper.c describes the payload. */
 #define _GNU_SOURCE
 #include "keeper.h"
 
@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define OOM_SCORE "500" /* of 1000: as if it used half of the memory more than it does */
+#define OOM_SCORE "500" /* out of 1000: the OOM killer adds half of total memory to the process's usage */
 
 enum { FIXED_BYTES = 34, LIMIT_BYTES = 9, LIMITS_MAX = 16, SPARE_ARGUMENTS = 1 };
 
@@ -27,7 +27,7 @@ static char *next_string(char **cursor, char *end) {
   return string;
 }
 
-/* Takes a variable, named with its "=", out of the body's environment; NULL when it is not there. */
+/* Removes a variable from the workload's environment and returns its value, or NULL. The name includes the "=". */
 static const char *extract_variable(struct spawn *spawn, const char *name) {
   size_t size = strlen(name);
   char **variable = spawn->environment;
@@ -38,7 +38,7 @@ static const char *extract_variable(struct spawn *spawn, const char *name) {
   return value;
 }
 
-/* Whoever it is says only the daemon: what a job has among its variables names nobody. */
+/* The uid and gid come from limits that only the daemon sets, so a job cannot choose a user through its environment. */
 static void extract_identity(struct spawn *spawn) {
   for (uint32_t i = 0; i < spawn->limit_count; i++) {
     const uint8_t *limit = spawn->limits + (size_t)i * LIMIT_BYTES;
@@ -68,7 +68,7 @@ bool spawn_parse(uint8_t *payload, size_t size, bool fill_vectors, struct spawn 
   };
   if (spawn->limit_count > LIMITS_MAX || spawn->argument_count == 0) return false;
   if (spawn->output_credit > CREDIT_BYTES_MAX || spawn->control_credit > CREDIT_BYTES_MAX) return false;
-  /* Every string has at least its zero byte, so the counts can't promise more than the payload holds. */
+  /* Every string takes at least one byte, so the payload size bounds the counts. */
   size_t limit_bytes = (size_t)spawn->limit_count * LIMIT_BYTES;
   if (size - FIXED_BYTES < limit_bytes) return false;
   size_t text_bytes = size - FIXED_BYTES - limit_bytes;
@@ -123,7 +123,7 @@ static const char *search_path(const struct spawn *spawn) {
   return "/usr/local/bin:/usr/bin:/bin";
 }
 
-/* Of what is no umask nothing comes. */
+/* An invalid value is ignored. */
 static void apply_umask(const char *text) {
   char *end;
   unsigned long mask = text ? strtoul(text, &end, 8) : 0;
@@ -140,7 +140,7 @@ static void set_soft_limit(int resource, const char *text) {
   setrlimit(resource, &limit);
 }
 
-/* As "stack=8388608 core=0". Of what is no limit nothing comes. */
+/* Applies a list such as "stack=8388608 core=0". Invalid entries are ignored. */
 static void apply_soft_limits(const char *text) {
   static const struct {
     const char *name;
@@ -157,13 +157,16 @@ static void apply_soft_limits(const char *text) {
   }
 }
 
-/* The submitter's own pipe where that is on this machine. What can't be opened goes by way of the warden. */
+/*
+ * Redirects a stream directly to the pipe of a submitter on this machine. If the path cannot be opened, the output goes
+ * through the warden.
+ */
 static void open_output(const char *path, int target) {
   int fd = path ? open(path, O_WRONLY | O_CLOEXEC) : -1;
   if (fd >= 0) dup2(fd, target);
 }
 
-/* Returns only if it failed. A text without "#!" is given to the shell, as execvp(3) does. */
+/* Returns only on failure. A script without "#!" is run by the shell, as in execvp(3). */
 static void execute_file(const struct spawn *spawn, const char *path) {
   execve(path, spawn->arguments, spawn->environment);
   if (errno != ENOEXEC) return;
@@ -173,7 +176,7 @@ static void execute_file(const struct spawn *spawn, const char *path) {
   execve("/bin/sh", arguments, spawn->environment);
 }
 
-/* Looks in the PATH of the body, not in the keeper's; returns the errno that tells most. */
+/* Searches the workload's PATH, not the keeper's. On failure, returns the most informative errno. */
 static int execute(const struct spawn *spawn) {
   const char *name = spawn->arguments[0];
   if (strchr(name, '/') || !*name) {
@@ -190,7 +193,7 @@ static int execute(const struct spawn *spawn) {
     if (needed < (int)sizeof path) {
       execute_file(spawn, path);
       if (errno == EACCES)
-        error = EACCES; /* a later element may have one that can be executed */
+        error = EACCES; /* a later PATH entry may still have an executable file */
       else if (errno != ENOENT && errno != ENOTDIR)
         return errno;
     }
@@ -215,7 +218,7 @@ static int apply_limits(const struct spawn *spawn, volatile struct failure *fail
   return 0;
 }
 
-/* What the kernel refuses stays as it was. */
+/* Best effort: errors are ignored. */
 static void write_kernel_file(const char *path, const char *text) {
   int fd = open(path, O_WRONLY | O_CLOEXEC);
   if (fd < 0) return;
@@ -224,10 +227,10 @@ static void write_kernel_file(const char *path, const char *text) {
   close(fd);
 }
 
-/* When memory runs out the kernel is to take a guest, not what its machine is for. */
+/* Makes the OOM killer prefer workloads over the machine's own processes. */
 static void raise_oom_score(void) { write_kernel_file("/proc/self/oom_score_adj", OOM_SCORE); }
 
-/* Before it has memory of its own, so that all of that is counted there. */
+/* Must run before the workload allocates memory, so that all of its memory is charged to the cgroup. */
 static void join_cgroup(const char *cgroup) {
   char path[PATH_MAX];
   if (cgroup && snprintf(path, sizeof path, "%s/cgroup.procs", cgroup) < (int)sizeof path) write_kernel_file(path, "0");
@@ -235,8 +238,8 @@ static void join_cgroup(const char *cgroup) {
 
 void workload_prepare(const struct spawn *spawn) {
   /*
-   * With a terminal it is a job of the warden's session, as of a shell's: the kernel drops the stop of a group that
-   * nobody of its session could let go on.
+   * A workload with a terminal stays in the warden's session, like a shell job. In a new session its process group
+   * would be orphaned, and the kernel ignores terminal stop signals for such a group.
    */
   if (spawn->flags & SPAWN_TERMINAL)
     setpgid(0, 0);
@@ -246,18 +249,18 @@ void workload_prepare(const struct spawn *spawn) {
   raise_oom_score();
 }
 
-/* Before this nothing was opened that its user has named. */
+/* Switches to the job's user before opening any path that the user has supplied. */
 static int setup_and_exec(const struct spawn *spawn, const int fds[5], pid_t warden, volatile struct failure *failure) {
   bool has_terminal = spawn->flags & SPAWN_TERMINAL;
-  join_cgroup(spawn->cgroup); /* a session may have moved it elsewhere */
+  join_cgroup(spawn->cgroup); /* a PAM module may have moved this process to another cgroup */
   int error = identity_switch(&spawn->identity);
   if (error) return fail_with(STAGE_USER, error, failure);
-  prctl(PR_SET_PDEATHSIG, SIGKILL); /* another user would not keep it */
+  prctl(PR_SET_PDEATHSIG, SIGKILL); /* set after the user switch, which clears it */
   if (getppid() != warden) return fail_with(STAGE_FORK, ESRCH, failure);
   if (*spawn->cwd && chdir(spawn->cwd) < 0) return fail_with(STAGE_CWD, errno, failure);
   int input = fds[0];
   if (input < 0) {
-    /* Non-blocking only while opening, so that a FIFO without a writer can't hold the warden. */
+    /* O_NONBLOCK is set only during the open, so that a FIFO without a writer cannot block the warden. */
     input = open(*spawn->stdin_path ? spawn->stdin_path : "/dev/null", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (input < 0) return fail_with(STAGE_STDIN, errno, failure);
     fcntl(input, F_SETFL, 0);
@@ -282,7 +285,7 @@ void workload_exec(const struct spawn *spawn, const int fds[5], pid_t warden, vo
   setup_and_exec(spawn, fds, warden, failure);
 }
 
-/* The child runs in the memory of the warden, which waits: it may change nothing but what it says of its failure. */
+/* Until exec, the child shares the memory of the suspended warden, so it must change no state except child_failure. */
 __attribute__((noinline)) pid_t workload_start(const struct spawn *spawn, const int fds[5], struct failure *failure) {
   volatile struct failure child_failure = {0};
   pid_t warden = getpid();

@@ -43,7 +43,7 @@ static void write_file(const char *path, const char *text) {
   close(fd);
 }
 
-/* Root needs no user namespace, and would lose its rights in one. */
+/* Root needs no user namespace, and would lose its privileges in one. */
 static void unshare_as(uid_t user, gid_t group) {
   char users[32], groups[32];
   snprintf(users, sizeof users, "%u %u 1", user, getuid());

@@ -2,14 +2,14 @@
  * mosd-view enter ENTRY ATTEMPT EXPORT DIRECTORY INPUT live|plain PROGRAM ARGUMENT...
  *
  * Joins the namespaces of a mount, waits until the mount shows everything that was written on the home before, and
- * becomes the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
+ * execs the program. ENTRY is PID:USER:MOUNT, the mount's process and its two namespace descriptors. EXPORT is any
  * exported directory. INPUT, unless it is empty, is reopened as standard input.
  *
  * Descriptor 4 takes one line, like those of mosd-live. In the mode "live" the program is mosd-live, which reports the
  * start itself.
  *
  *   up              the program was found
- *   refused N       it cannot be started, for this errno
+ *   refused N       the program cannot be started; N is the errno
  *   directory WHY   the working directory cannot be entered
  *   files WHY       the mount cannot be used
  */
@@ -53,7 +53,7 @@ static int check_program(const char *path) {
   return S_ISREG(file.st_mode) && access(path, X_OK) == 0 ? 0 : EACCES;
 }
 
-/* Searches like execvp(3). Returns 0 or the most telling errno. */
+/* Searches like execvp(3). Returns 0 or the most informative errno. */
 static int find_program(const char *name) {
   if (strchr(name, '/') || !*name) return check_program(name);
   int error = ENOENT;

@@ -1,4 +1,4 @@
-/* Makes room in the new namespace for paths and users that the host does not have. */
+/* Adds mount points, users and groups that the host lacks to the new namespace. */
 #define _GNU_SOURCE
 #include "view.h"
 
@@ -38,7 +38,7 @@ static void copy_entry(int from, int to, const char *name) {
   close(tree);
 }
 
-/* Covers a directory with a tmpfs that has the same entries, so that more can be added without the right to. */
+/* Covers a directory with a tmpfs that has the same entries, so that more can be added without write permission. */
 static void cover_with_copy(const char *directory) {
   int context = (int)syscall(SYS_fsopen, "tmpfs", 0);
   if (context < 0 || syscall(SYS_fsconfig, context, SET_STRING, "mode", "755", 0) < 0 || syscall(SYS_fsconfig, context, CREATE, NULL, NULL, 0) < 0)
@@ -74,7 +74,7 @@ void make_mount_point(const char *path) {
   while (*ancestor && (stat(ancestor, &file) < 0 || !S_ISDIR(file.st_mode) || access(ancestor, X_OK) < 0)) *strrchr(ancestor, '/') = 0;
   size_t existing = strlen(ancestor);
   if (existing == strlen(path)) return;
-  /* Tasks may write to a scratch directory or to one of their user's, so it must stay the real one. */
+  /* A directory that tasks can write to, such as /tmp or one that the user owns, must not be covered by a copy. */
   bool is_writable = existing > 0 && ((file.st_mode & S_IWOTH) || (getuid() != 0 && access(ancestor, W_OK) == 0));
   if (is_writable && make_directories(path, existing)) return;
   const char *covered = existing > 0 ? ancestor : "/";

@@ -6,11 +6,11 @@
 #include <sys/ioctl.h>
 #include <sys/types.h>
 
-/* A command to the mount, sent with an ioctl on an exported directory. The answer replaces it, and is empty on success. */
+/* A command to the mount, sent with an ioctl on an exported directory. The reply replaces it, and is empty on success. */
 enum { COMMAND_BYTES = 4096 };
 #define MOUNT_COMMAND _IOWR('M', 1, char[COMMAND_BYTES])
 
-/* Prints "WHAT: the error's text", a tab and the fix if one is known, and exits with status 1. */
+/* Prints "CONTEXT: the error's text", a tab and the fix if one is known, and exits with status 1. */
 _Noreturn void fail(const char *context, const char *fix);
 
 /* create.c */

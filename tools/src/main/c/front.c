@@ -1,22 +1,36 @@
 /*
- * The front of the tools: forwards a command to the user's tool server, a JVM that is already
- * running, and shows what it answers. Anything unusual, and there is no server, or it is another's,
- * or it says no: then the Java launcher runs the command as it would without this program.
+ * The native front end of the command-line tools. It forwards a command to the user's tool server, a resident JVM, and
+ * prints the response. It falls back to the Java launcher in any unusual case, for example if no server is running, the
+ * server belongs to another user, or the server declines the command.
  *
- * Installed as bin/TOOL; the launchers are libexec/TOOL and libexec/tool-server beside it.
+ * Installed as bin/TOOL. The launchers are libexec/TOOL and libexec/tool-server of the same installation.
  *
- * Request: length (32 bits, big-endian) and strings, each with its length before it: "MOSEY2", the
- * tool, where this process lives (namespaces and root), directory, terminal ("101 80 24 1 99": which of
- * stdin, stdout, stderr are terminals, width, height, whether this process is in its foreground, which),
- * number of arguments, arguments, number of variables, variables, with the umask as MOSEY_UMASK, and as
- * the last one /proc/self/limits. The launcher's JVM reads these strings too: from the descriptor whose
- * number is in MOSEY_CALLER, each ended by a zero, in hexadecimal digits.
- * Answer: frames of a type, a length and bytes. 'a': obeyed from here on, so that falling back would
- * do it twice; 'o', 'e': output; 'r': wants standard input, answered by a length and bytes, 0 at its
- * end; 'l': lends the terminal to a program elsewhere, so that keys come as they are typed; 'g': gives
- * it back; 'z': gives it back and stops this job, as Ctrl-Z does; 's': stops this process; 'x': exit
- * status; 'f': fall back. Of a tool whose signals are those of a program elsewhere each is told in 32
- * bits: 1, the terminal's height and width (12 bits each), the signal's number.
+ * Integers are 32 bits, big-endian, and strings are length-prefixed. A request is its length, followed by:
+ *   - "MOSEY2"
+ *   - the tool's name
+ *   - this process's namespaces and the inode of its root directory
+ *   - the working directory
+ *   - the terminal state, such as "101 80 24 1 99": which of stdin, stdout and stderr are terminals, the width, the
+ *     height, whether this process is in the foreground, and its PID
+ *   - the number of arguments, and the arguments
+ *   - the number of variables, and the variables. The last two are MOSEY_UMASK and the text of /proc/self/limits.
+ *
+ * After a fallback, the launcher's JVM reads the same variables, NUL-terminated and hex-encoded, from the descriptor
+ * whose number is in MOSEY_CALLER.
+ *
+ * The response is a sequence of frames, each with a type byte, a length and a payload:
+ *   a     the command is accepted; from now on, a fallback would run it twice
+ *   o, e  data for stdout or stderr
+ *   r     read stdin, and reply with a length and the data; length 0 means end of file
+ *   l     put the terminal into raw mode, so that a remote program gets keys as they are typed
+ *   g     restore the terminal
+ *   z     restore the terminal and stop the process group, as Ctrl-Z does
+ *   s     stop this process
+ *   x     exit with this status
+ *   f     fall back to the launcher
+ *
+ * A tool that is attached to a remote program forwards each signal as 32 bits: a 1 bit, the terminal's height and width
+ * (12 bits each), and the signal number (7 bits).
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -46,10 +60,10 @@ extern char **environ;
 static const char *const forwarded_tools[] = {"mosq",        "mosps",       "mosctl", "migrate", "mosmigrate",
                                               "bestnode",    "mosbestnode", "tune",   "mostune",
                                               "sbatch",      "squeue",      "scancel", "sacct",  "scontrol",    "sinfo", NULL};
-/* These run a program elsewhere, attached to this process. */
+/* These tools run a remote program that is attached to this process's streams and signals. */
 static const char *const attached_tools[] = {"mosrun", "mosenv", "mosqueue", NULL};
 static const int forwarded_signals[] = {SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGCONT, SIGWINCH};
-enum { STATUS_TOOL_FAILED = 125, STDERR_CLOSED = 113 /* told like a signal: nobody reads standard error */ };
+enum { STATUS_TOOL_FAILED = 125, STDERR_CLOSED = 113 /* a pseudo signal: SIGPIPE for stderr */ };
 
 static char install_dir[PATH_MAX];
 static const char *tool;
@@ -57,7 +71,7 @@ static char **arguments;
 static int is_attached;
 static int server = -1;
 
-/* What the caller's programs get that is no variable: its umask, as one, and the table of its limits. */
+/* State that jobs inherit besides the environment: the caller's umask and the text of /proc/self/limits. */
 static char umask_variable[32], limits[1 << 12];
 
 static void read_umask_and_limits(void) {
@@ -79,7 +93,10 @@ static void write_hexadecimal(FILE *out, const char *text) {
   fputs("00", out);
 }
 
-/* A shell drops variables whose names it does not like, and sets some itself: so it hands on only where they all are. */
+/*
+ * Passes the environment, umask and limits to the launcher's JVM in a memfd. The launcher is a shell script, and a
+ * shell drops variables with unusual names and sets some of its own.
+ */
 static void export_caller_state(void) {
   char number[16];
   int fd = memfd_create("caller", 0);
@@ -110,8 +127,8 @@ static int is_one_of(const char *const *names) {
 }
 
 /*
- * Whether make gave this line its job server, as it does only to one that runs a make: two pipes that can't leave this
- * machine. So the line stays here, where the outer make counts its jobs.
+ * Whether make has passed its jobserver to this recipe line, which it does only for a recursive make. The jobserver's
+ * descriptors cannot leave this machine, so the line runs locally, where the parent make counts its jobs.
  */
 static int has_job_server(int argc, char **argv) {
   const char *flags = getenv("MAKEFLAGS"), *auth = flags ? strstr(flags, "--jobserver-auth=") : NULL;
@@ -120,7 +137,7 @@ static int has_job_server(int argc, char **argv) {
          sscanf(auth, "--jobserver-auth=%d,%d", &in, &out) == 2 && fcntl(in, F_GETFD) >= 0 && fcntl(out, F_GETFD) >= 0;
 }
 
-/* Whether a word, or an option's value, is a file that is another one in each process, as that of <(...). */
+/* Whether the argument contains a path that differs per process, such as the result of <(...). */
 static int is_process_local_path(const char *argument) {
   return strstr(argument, "/dev/stdin") || strstr(argument, "/dev/fd/") || strstr(argument, "/proc/self/");
 }
@@ -128,14 +145,14 @@ static int is_process_local_path(const char *argument) {
 static int is_forwarded(int argc, char **argv) {
   is_attached = is_one_of(attached_tools);
   if (!(is_attached || is_one_of(forwarded_tools)) || getenv("MOSEY_NO_SERVER")) return 0;
-  /* Files that a tool writes belong to the caller's umask, which the server does not have. */
+  /* Output files must be created with the caller's umask, which the server does not have. */
   const char *output_option = is_attached ? "-S" : "--to";
   for (int i = 1; i < argc; i++)
     if (strncmp(argv[i], output_option, strlen(output_option)) == 0 || (!is_attached && is_process_local_path(argv[i]))) return 0;
   return 1;
 }
 
-/* No JVM starts in a directory that was deleted. */
+/* A JVM cannot start in a deleted directory. */
 static void exit_if_cwd_deleted(void) {
   char directory[PATH_MAX];
   if (getcwd(directory, sizeof directory) || errno != ENOENT) return;
@@ -143,7 +160,7 @@ static void exit_if_cwd_deleted(void) {
   exit(is_one_of(attached_tools) ? STATUS_TOOL_FAILED : 1);
 }
 
-/* The folder of the socket, which must be the user's own and nobody else's. */
+/* Finds the socket's directory. Returns 0 unless the user owns it and nobody else can write to it. */
 static int socket_directory(char *path, size_t size) {
   const char *runtime = getenv("XDG_RUNTIME_DIR"), *config = getenv("XDG_CONFIG_HOME"),
              *user_home = getenv("HOME");
@@ -170,7 +187,7 @@ static uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t count) {
   return hash;
 }
 
-/* Another installation, or a newer one at the same place, has another server. */
+/* The name depends on the installation's path and modification time, so each version gets its own server. */
 static int socket_path(char *path, size_t size) {
   char base[PATH_MAX], lib[PATH_MAX + 8];
   struct stat info;
@@ -184,8 +201,8 @@ static int socket_path(char *path, size_t size) {
 }
 
 /*
- * Whether a server may come from this process. What only the first caller is denied, later ones would be denied too:
- * soft limits can be lifted, and hard ones and a lower priority can't.
+ * Whether this process may start a server. The server would inherit its restrictions and apply them to all later
+ * callers. Soft limits can be raised again, but hard limits and a lowered priority cannot.
  */
 static int is_unrestricted(void) {
   static const int resources[] = {RLIMIT_CPU, RLIMIT_FSIZE, RLIMIT_DATA, RLIMIT_AS};
@@ -206,14 +223,14 @@ static void raise_soft_limits(void) {
   }
 }
 
-/* Starts a server for later commands, if this is not the first one for a while. */
+/* Starts a server for later commands, but only if another command ran within the last WARM_SECONDS. */
 static void start_server(const char *path) {
   char lock[PATH_MAX], program[PATH_MAX + 32];
   struct stat info;
   snprintf(lock, sizeof lock, "%s.lock", path);
   if (!is_unrestricted()) return;
   int warm = stat(lock, &info) == 0 && time(NULL) - info.st_mtime < WARM_SECONDS;
-  /* Inherited by the server, which so holds the lock for as long as it lives. */
+  /* The server inherits this descriptor, and so holds the lock until it exits. */
   int lock_fd = open(lock, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
   if (lock_fd < 0) return;
   futimens(lock_fd, NULL);
@@ -227,7 +244,7 @@ static void start_server(const char *path) {
     if (fork() != 0) _exit(0);
     int null_fd = open("/dev/null", O_RDWR);
     for (int i = 0; i < 3; i++) dup2(null_fd, i);
-    /* Whatever else the caller has open, a lock or the end of a pipe, must not live as long as the server. */
+    /* The server must not keep the caller's other descriptors, such as locks or pipes, open. */
     for (int fd = 3, fd_limit = (int)sysconf(_SC_OPEN_MAX); fd < fd_limit && fd < 4096; fd++) {
       if (fd != lock_fd) close(fd);
     }
@@ -243,7 +260,7 @@ static void start_server(const char *path) {
 static int write_all(int fd, const void *bytes, size_t count) {
   const char *cursor = bytes;
   while (count > 0) {
-    /* A server that has ended its answer takes no more input: that is no reason to die of SIGPIPE. */
+    /* The server stops reading once its response is complete, which must not raise SIGPIPE here. */
     ssize_t n = fd == server ? send(fd, cursor, count, MSG_NOSIGNAL) : write(fd, cursor, count);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) return 0;
@@ -282,7 +299,7 @@ static void append_string(const char *text) {
   request_size += length;
 }
 
-/* Which file system and network this process sees: a server that sees others must not stand in. */
+/* Identifies this process's namespaces and root directory. A server with different ones must not run the command. */
 static void describe_namespaces(char *text, size_t size) {
   static const char *const namespaces[] = {"mnt", "net", "user", "pid"};
   size_t length = 0;
@@ -328,7 +345,7 @@ static void build_request(int argc, char **argv) {
 
 static uint32_t clamp_dimension(unsigned short length) { return length < DIMENSION_MAX ? length : DIMENSION_MAX; }
 
-/* Interrupts whatever waits, so that a program is told while nobody reads its output. */
+/* Sends directly from the signal handler, so that signals are forwarded even while a write to stdout is blocked. */
 static void forward_signal(int number) {
   int saved_errno = errno;
   struct winsize window = {0};
@@ -344,17 +361,17 @@ static void install_signal_handlers(void) {
   struct sigaction action = {.sa_handler = forward_signal}, previous;
   sigfillset(&action.sa_mask);
   signal(SIGPIPE, SIG_IGN);
-  /* Larger pipes mean fewer switches between those at their ends; that they stay small is no fault. */
+  /* Larger pipes reduce context switches. Failing to enlarge them is harmless. */
   for (int i = 0; i < 2; i++)
     if (fcntl(i, F_GETPIPE_SZ) < 1 << 18) fcntl(i, F_SETPIPE_SZ, 1 << 18);
   for (size_t i = 0; i < sizeof forwarded_signals / sizeof *forwarded_signals; i++)
-    /* What the caller has this process ignore stays ignored, as under nohup. */
+    /* Signals that the caller has set to be ignored, as nohup does, stay ignored. */
     if (sigaction(forwarded_signals[i], NULL, &previous) == 0 && previous.sa_handler != SIG_IGN)
       sigaction(forwarded_signals[i], &action, NULL);
 }
 
 static struct termios saved_termios;
-/* Whether the program elsewhere is to have the terminal; whether it has: not so while another job has it. */
+/* Raw mode can be requested but not active while this process is in the background. */
 static int is_raw_requested, is_raw;
 
 /* Whether reading from the terminal, or changing it, would stop this process. */
@@ -378,8 +395,8 @@ static void enter_raw_mode(void) {
 }
 
 /*
- * The terminal is the program's again before any key is read. Were it so only when the server says it, a Ctrl-D
- * typed until then would be the end of all input, and a Ctrl-C would end the script that waits for this process.
+ * Re-enters raw mode without waiting for the server to request it. During that wait, Ctrl-D would close the input, and
+ * Ctrl-C would kill a script that waits for this process.
  */
 static void resume(void) {
   enter_raw_mode();
@@ -387,8 +404,8 @@ static void resume(void) {
 }
 
 /*
- * As the terminal does at Ctrl-Z: all of this job are told, a script that waits for this process among
- * them. It returns when the job goes on; at once where no shell could bring it back, as the kernel sees to.
+ * Stops the whole process group as Ctrl-Z does, including a script that waits for this process. Returns when the group
+ * is resumed, or immediately if the group is orphaned, because the kernel then discards SIGTSTP.
  */
 static void suspend(void) {
   struct sigaction default_action = {.sa_handler = SIG_DFL}, old_sigtstp, old_sigcont;
@@ -411,17 +428,17 @@ static int send_input(void) {
                              (unsigned char)(n >> 8), (unsigned char)n};
   sigset_t all, old_mask;
   sigfillset(&all);
-  /* No signal is told in the middle of a part. */
+  /* A forwarded signal must not be written into the middle of a chunk. */
   sigprocmask(SIG_BLOCK, &all, &old_mask);
   int sent = write_all(server, length, 4) && write_all(server, chunk, (size_t)n);
   sigprocmask(SIG_SETMASK, &old_mask, NULL);
   return sent;
 }
 
-/* What could not be written though somebody would read it: the disk is full, or the stream was closed. */
+/* A write error on stdout other than EPIPE, such as a full disk or a closed descriptor; 0 if there was none. */
 static int stdout_errno;
 
-/* A program elsewhere learns that nobody reads it, and then ends as it likes. */
+/* A write failure is reported to an attached remote program as a broken pipe, and that program decides how to exit. */
 static void write_output(int fd, const void *bytes, size_t count) {
   static int is_broken[3];
   if (is_broken[fd] || write_all(fd, bytes, count)) return;
@@ -443,7 +460,7 @@ static _Noreturn void handle_frames(void) {
   static char bytes[FRAME_BYTES_MAX];
   int accepted = 0, input_requested = 0, has_terminal = isatty(0), was_in_background = 0;
   for (;;) {
-    /* In the background the keys are another's; nobody says when they are ours again. */
+    /* A background process must not read the terminal. No event signals its return to the foreground, so it polls. */
     int input_paused = input_requested && has_terminal && is_in_background();
     if (was_in_background && !input_paused) resume();
     was_in_background = input_paused;
@@ -454,7 +471,7 @@ static _Noreturn void handle_frames(void) {
       break;
     }
     if (polled[1].revents) {
-      /* A server that takes no more may have said how it ended: that is still to be read. */
+      /* A failed send is not fatal: the server may already have sent an exit status, which must still be read. */
       input_requested = send_input() < 0;
     }
     if (!polled[0].revents) continue;
@@ -501,7 +518,7 @@ int main(int argc, char **argv) {
   tool = slash ? slash + 1 : argv[0];
   arguments = argv;
   exit_if_cwd_deleted();
-  /* A stream that the caller closed must not become the socket. */
+  /* The socket must not get the descriptor of a standard stream that the caller has closed. */
   for (int fd = 0; fd < 3; fd++)
     if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", fd == 2 ? O_WRONLY : O_RDONLY) != fd) return 126;
   ssize_t n = readlink("/proc/self/exe", install_dir, sizeof install_dir - 1);
@@ -536,7 +553,7 @@ int main(int argc, char **argv) {
   if (getsockopt(server, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || peer.uid != geteuid())
     fall_back();
   build_request(argc, argv);
-  /* A server that closes early must not end this program before it can fall back. */
+  /* MSG_NOSIGNAL: if the server closes early, this process must survive to fall back. */
   if (send(server, request, request_size, MSG_NOSIGNAL) != (ssize_t)request_size) fall_back();
   handle_frames();
 }

@@ -1,4 +1,4 @@
-/* Starts one program after another until there is a file "go". Each child execs only when its parent is told to stop. */
+/* Spawns programs until the file "go" exists. Each vfork child delays its exec until the parent has SIGSTOP pending. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <signal.h>
@@ -23,7 +23,7 @@ int main(void) {
   while (!child_status && access("go", F_OK) < 0) {
     if (vfork() == 0) {
       close(creat("ready", 0600));
-      while (access("go", F_OK) < 0 && !has_pending_sigstop(status_path)) usleep(10000); /* sleeps because nothing tells of either */
+      while (access("go", F_OK) < 0 && !has_pending_sigstop(status_path)) usleep(10000); /* sleeps because both must be polled */
       execlp("true", "true", (char *)NULL);
       _exit(127);
     }

@@ -1,4 +1,4 @@
-/* Waits for a file "go" on a stack as small as a coroutine's, with data right below; fails if that has changed. */
+/* Waits for the file "go" on a coroutine-sized stack, and fails if the data just below that stack was overwritten. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <string.h>
@@ -12,12 +12,12 @@ static struct {
 
 static void await_go(void) {
   close(creat("ready", 0600));
-  while (access("go", F_OK) < 0) usleep(10000); /* sleeps because nothing tells of a file */
+  while (access("go", F_OK) < 0) usleep(10000); /* sleeps because the file must be polled */
 }
 
 int main(void) {
   static const char untouched[sizeof memory.data];
-  /* Memory of a file that is gone: for a move the program is made to open another one. */
+  /* Maps a deleted file, so that a checkpoint must inject system calls to open a replacement. */
   int file = open("gone", O_RDWR | O_CREAT, 0600);
   if (ftruncate(file, 4096) < 0 || mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0) == MAP_FAILED) return 2;
   close(file);

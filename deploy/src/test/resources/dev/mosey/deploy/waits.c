@@ -1,4 +1,4 @@
-/* Waits in many ways at once, and says of each what it returned and whether it took as long as asked for. */
+/* Blocks in many kinds of timed wait at once, and reports each result and whether the wait lasted its full time. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <poll.h>
@@ -66,7 +66,7 @@ static int by_condition(void) {
   return pthread_cond_timedwait(&condition, &mutex, &deadline) == ETIMEDOUT;
 }
 
-/* Ten ticks, of which many fall into moves. */
+/* Waits for ten ticks, many of which occur during migrations. */
 static int by_timer(void) {
   struct itimerspec tick = {{0, 400000000}, {0, 400000000}};
   int timer = timerfd_create(CLOCK_MONOTONIC, 0);
@@ -81,7 +81,7 @@ static int by_timer(void) {
 static const struct wait {
   const char *name;
   int (*call)(void);
-  clockid_t clock; /* by which it waits; that of the day goes on while a program is packed, the other does not */
+  clockid_t clock; /* the wait's clock; only CLOCK_REALTIME advances between checkpoint and restore */
 } waits[] = {
     {"nanosleep", by_nanosleep, CLOCK_MONOTONIC},
     {"clock_nanosleep", by_clock, CLOCK_MONOTONIC},

@@ -33,7 +33,8 @@ static int io_priority(pid_t thread) {
 /* A thread that has the supervisor's CPUs is not pinned, and gets all CPUs of the next machine. */
 static int write_thread(pid_t thread) {
   cpu_set_t own_cpus, thread_cpus;
-  bool is_pinned = sched_getaffinity(0, sizeof own_cpus, &own_cpus) == 0 && sched_getaffinity(thread, sizeof thread_cpus, &thread_cpus) == 0 && !CPU_EQUAL(&own_cpus, &thread_cpus);
+  bool is_pinned = sched_getaffinity(0, sizeof own_cpus, &own_cpus) == 0 &&
+      sched_getaffinity(thread, sizeof thread_cpus, &thread_cpus) == 0 && !CPU_EQUAL(&own_cpus, &thread_cpus);
   int priority = io_priority(thread) == io_priority(0) ? 0 : io_priority(thread);
   if (!is_pinned && !priority) return 0;
   fprintf(notes, "scheduling %d %d", thread, priority);

@@ -8,7 +8,8 @@
 /* Between attempts the job runs for 1, 2, 4, ... ms, about a quarter of a second in all: enough for a short transaction. */
 enum { ATTEMPTS = 9, FIRST_PAUSE_MICROS = 1000 };
 
-static const char *stop_once(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot, bool *is_transient) {
+static const char *stop_once(const struct options *options, bool includes_locks, struct stopped *stopped, struct snapshot *snapshot,
+                             bool *is_transient) {
   *is_transient = true;
   const char *reason = waits_sample();
   if (reason) return reason;

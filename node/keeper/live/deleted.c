@@ -138,10 +138,12 @@ static bool make_anonymous(struct remote *remote, const struct mapping *mapping)
   if (memory < 0) return false;
   char *copy = allocate(size);
   size_t copied = 0;
-  for (ssize_t received; copied < size && (received = pread(memory, copy + copied, size - copied, from + (off_t)copied)) > 0;) copied += (size_t)received;
+  for (ssize_t received; copied < size && (received = pread(memory, copy + copied, size - copied, from + (off_t)copied)) > 0;)
+    copied += (size_t)received;
   bool is_done = REMOTE_CALL(remote, SYS_mmap, from, (long)size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1) == from;
   for (size_t position = 0; is_done && position < copied; position += CHUNK_BYTES)
-    is_done = write_memory(mapping->pid, mapping->from + position, copy + position, copied - position < CHUNK_BYTES ? copied - position : CHUNK_BYTES);
+    is_done = write_memory(mapping->pid, mapping->from + position, copy + position,
+                           copied - position < CHUNK_BYTES ? copied - position : CHUNK_BYTES);
   is_done = is_done && REMOTE_CALL(remote, SYS_mprotect, from, (long)size, mapping->protection) == 0;
   close(memory);
   free(copy);

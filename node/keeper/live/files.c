@@ -170,7 +170,8 @@ bool files_read_legacy_note(const char *words) {
   struct record record = {.is_legacy = true};
   unsigned legacy_use;
   int path_offset = 0;
-  if (sscanf(words, "%" SCNd64 " %u %" SCNd64 " %n", &record.size, &legacy_use, &record.modified_ns, &path_offset) < 3 || legacy_use >= LENGTH(uses)) return false;
+  if (sscanf(words, "%" SCNd64 " %u %" SCNd64 " %n", &record.size, &legacy_use, &record.modified_ns, &path_offset) < 3 ||
+      legacy_use >= LENGTH(uses)) return false;
   record.use = uses[legacy_use];
   record.path = duplicate(words + path_offset);
   *APPEND(records) = record;

@@ -58,7 +58,8 @@ static _Noreturn void execute(const char *const *argv, const struct options *opt
   char runtime_dir[PATH_MAX + 32];
   snprintf(runtime_dir, sizeof runtime_dir, "XDG_RUNTIME_DIR=%s", CRIU_CACHE_DIR);
   /* CRIU_FAULT=130 disables hardware breakpoints, because CRIU 4.1 does not detect machines that lack them. */
-  char *environment[] = {(char *)"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (char *)"LC_ALL=C", runtime_dir, (char *)"CRIU_FAULT=130", NULL};
+  char *environment[] = {(char *)"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (char *)"LC_ALL=C", runtime_dir,
+                         (char *)"CRIU_FAULT=130", NULL};
   int null_fd = open("/dev/null", O_RDWR);
   sigset_t none;
   sigemptyset(&none);
@@ -307,7 +308,8 @@ const char *image_write(const struct options *options, pid_t root, struct image 
   }
   if (!reason) reason = save_tree(options, SHM_DIR, staging, "shm", true);
   if (!reason && options->private_dir) reason = save_tree(options, PRIVATE_DIR, staging, "job", !request.kills_job);
-  if (!reason && !(copy_file(GUARD_PATH, join_path(staging, "guard")) && write_notes(options, staging, image, snapshot, request) && copy_input(input, join_path(staging, "input"))))
+  if (!reason && !(copy_file(GUARD_PATH, join_path(staging, "guard")) && write_notes(options, staging, image, snapshot, request) &&
+                   copy_input(input, join_path(staging, "input"))))
     reason = errno_message("cannot write the checkpoint", errno);
   if (!reason && request.includes_locks) reason = locks_park(options->export, staging, snapshot);
   if (!reason && options->export) reason = mount_mark(options->export, staging);
@@ -319,7 +321,8 @@ const char *image_write(const struct options *options, pid_t root, struct image 
 
 const char *image_move_private_dir(const struct options *options) {
   if (!options->private_dir) return NULL;
-  if (rename(options->private_dir, join_path(options->images, "commit/job")) < 0) return errno_message("cannot move the job's directory into the checkpoint", errno);
+  if (rename(options->private_dir, join_path(options->images, "commit/job")) < 0)
+    return errno_message("cannot move the job's directory into the checkpoint", errno);
   tree_reduce(join_path(options->images, "commit/job"), join_path(options->images, "commit/job.manifest"));
   return NULL;
 }

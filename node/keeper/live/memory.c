@@ -133,7 +133,8 @@ static bool read_runs(struct pagemap *map) {
       }
       struct page_run *run = &map->runs[map->count++];
       /* Field 5 supersedes the page count in field 2, which is too narrow for very large runs. */
-      *run = (struct page_run){fields[1], fields[5] ? fields[5] : fields[2], offset, map->data + position, size + 4, fields[4] ? fields[4] & IS_PRESENT : !fields[3]};
+      *run = (struct page_run){fields[1], fields[5] ? fields[5] : fields[2], offset, map->data + position, size + 4,
+                               fields[4] ? fields[4] & IS_PRESENT : !fields[3]};
       if (run->is_present) offset += (off_t)(run->pages * PAGE);
     }
     position += 4 + size;
@@ -198,7 +199,8 @@ static bool copy_pages(int in_fd, off_t in_offset, uint64_t pages, int out_fd, o
  * Passes each large, unshared run to bypass, and rewrites CRIU's pagemap and page file with the other runs. Their pages
  * are read from source, at their virtual address if by_address is set, and otherwise at their file offset.
  */
-static bool split_pagemap(const struct pagemaps *maps, const struct pagemap *map, int directory, int source, bool by_address, bool (*bypass)(int pid, const struct page_run *)) {
+static bool split_pagemap(const struct pagemaps *maps, const struct pagemap *map, int directory, int source, bool by_address,
+                          bool (*bypass)(int pid, const struct page_run *)) {
   char name[32];
   snprintf(name, sizeof name, "pages-%u.img", map->pages_id);
   int pages_fd = openat(directory, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -258,7 +260,8 @@ static bool read_base_image(const char *path) {
     uint64_t size = 0;
     if (pread(base_fd, &type, 1, position) != 1) return false;
     if (type == 'E') break;
-    if (pread(base_fd, &length, 4, position + 1) != 4 || (length = be32toh(length)) >= sizeof name || pread(base_fd, name, length, position + 5) != (ssize_t)length) return false;
+    if (pread(base_fd, &length, 4, position + 1) != 4 || (length = be32toh(length)) >= sizeof name ||
+        pread(base_fd, name, length, position + 5) != (ssize_t)length) return false;
     name[length] = 0;
     position += 5 + length + 2;
     if (type == 'L') { /* skips a symbolic link's target */
@@ -288,7 +291,8 @@ static bool diff_batch(int pid, uint64_t address, uint64_t pages, off_t base_off
   if (base_offset >= 0 && pread(base_fd, aux_buffer, pages * PAGE, base_offset) != (ssize_t)(pages * PAGE)) return false;
   for (uint64_t start = 0, end; start < pages; start = end) {
     bool is_same = base_offset >= 0 && memcmp(page_buffer + start * PAGE, aux_buffer + start * PAGE, PAGE) == 0;
-    for (end = start + 1; end < pages && is_same == (base_offset >= 0 && memcmp(page_buffer + end * PAGE, aux_buffer + end * PAGE, PAGE) == 0);) end++;
+    for (end = start + 1; end < pages && is_same == (base_offset >= 0 &&
+                                                     memcmp(page_buffer + end * PAGE, aux_buffer + end * PAGE, PAGE) == 0);) end++;
     size_t bytes = (end - start) * PAGE;
     if (!add_extent(pid, address + start * PAGE, end - start, is_same ? base_offset + (off_t)(start * PAGE) : changed_size, is_same)) return false;
     if (is_same) continue;

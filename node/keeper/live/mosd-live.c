@@ -155,7 +155,8 @@ int main(int count, char **arguments) {
   sigset_t all, old_mask;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, &old_mask);
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0 || pipe2(start_pipe, O_CLOEXEC) < 0) run_plain(&options, &old_mask, "cannot open more file descriptors");
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0 || pipe2(start_pipe, O_CLOEXEC) < 0)
+    run_plain(&options, &old_mask, "cannot open more file descriptors");
   int namespaces = CLONE_NEWPID | CLONE_NEWNS | (options.is_root ? 0 : CLONE_NEWUSER);
   pid_t supervisor = (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0, 0, 0, 0);
   if (supervisor == 0) {

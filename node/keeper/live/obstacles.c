@@ -99,10 +99,12 @@ const char *permanent_obstacle(const struct snapshot *snapshot) {
   each_process(check_process);
   if (!obstacle && has_unmovable_connection(snapshot)) obstacle = NETWORK;
   if (!obstacle && uses_system_v("shm", "%*d %*d %*o %*u %d %d")) obstacle = SYSTEM_V_MEMORY;
-  const char *channel = obstacle == TERMINAL ? "pseudo-terminals" : obstacle == NETWORK ? "TCP" : obstacle == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
+  const char *channel = obstacle == TERMINAL ? "pseudo-terminals" : obstacle == NETWORK ? "TCP"
+                                             : obstacle == SYSTEM_V_MEMORY ? "System V shared memory" : NULL;
   if (channel && each_process(is_mpi_launcher)) return format("the processes of mpirun communicate through %s, which cannot be checkpointed", channel);
   if (!obstacle && uses_system_v("sem", "%*d %d %*o %d")) obstacle = "the job uses System V semaphores, which cannot leave this node";
-  if (!obstacle && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d")) obstacle = "the job uses a System V message queue, which cannot leave this node";
+  if (!obstacle && uses_system_v("msg", "%*d %*d %*o %*u %*u %d %d"))
+    obstacle = "the job uses a System V message queue, which cannot leave this node";
   return obstacle;
 }
 

@@ -31,7 +31,8 @@ static struct trial start_trial(const struct options *options, const char *image
   if (pipe2(commands, O_CLOEXEC) < 0 || pipe2(replies, O_CLOEXEC) < 0) return trial;
   trial = (struct trial){fork(), commands[1], replies[0]};
   if (trial.pid == 0) {
-    int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC), command_fd = fcntl(commands[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD), reply_fd = fcntl(replies[1], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
+    int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC), command_fd = fcntl(commands[0], F_DUPFD_CLOEXEC, FIRST_FREE_FD),
+        reply_fd = fcntl(replies[1], F_DUPFD_CLOEXEC, FIRST_FREE_FD);
     for (int fd = 0; fd < 3; fd++) dup2(null_fd, fd);
     dup2(command_fd, COMMAND_FD);
     dup2(reply_fd, REPLY_FD);

@@ -85,7 +85,8 @@ static bool reopen_stream(int stream) {
   ssize_t size = readlink(fd_path, path, sizeof path - 1);
   path[size > 0 ? size : 0] = 0;
   if (*path != '/') return true;
-  int flags = fcntl(streams[stream], F_GETFL), reopened = open(stream == 0 && options->input_file ? STDIN_PATH : path, (flags & (O_ACCMODE | O_APPEND)) | O_CLOEXEC | O_NOCTTY);
+  int flags = fcntl(streams[stream], F_GETFL),
+      reopened = open(stream == 0 && options->input_file ? STDIN_PATH : path, (flags & (O_ACCMODE | O_APPEND)) | O_CLOEXEC | O_NOCTTY);
   if (reopened < 0) return false;
   lseek(reopened, lseek(streams[stream], 0, SEEK_CUR), SEEK_SET);
   dup3(reopened, streams[stream], O_CLOEXEC);
@@ -121,8 +122,10 @@ static const char *setup_mounts(void) {
   if (cache >= 0) bind_directory(fd_path, CRIU_CACHE_DIR);
   if (cache >= 0) close(cache);
   if (options->private_dir) mkdir(options->private_dir, 0700);
-  if (options->private_dir && !bind_directory(options->private_dir, PRIVATE_DIR)) return format("cannot bind-mount the job's directory %s", options->private_dir);
-  if (options->input_file && !bind_file(options->input_file, STDIN_PATH)) return format("cannot bind-mount the job's stdin file %s", options->input_file);
+  if (options->private_dir && !bind_directory(options->private_dir, PRIVATE_DIR))
+    return format("cannot bind-mount the job's directory %s", options->private_dir);
+  if (options->input_file && !bind_file(options->input_file, STDIN_PATH))
+    return format("cannot bind-mount the job's stdin file %s", options->input_file);
   for (int i = 0; i < 3; i++)
     if (!reopen_stream(i)) return "cannot reopen the job's stdin, stdout or stderr";
   return NULL;
@@ -137,7 +140,8 @@ static const char *set_last_pid(pid_t pid) { return write_text("/proc/sys/kernel
 static pid_t first_pid(void) {
   const char *id = getenv("MOSEY_JOB"), *task = getenv("MOSEY_TASK"), *number = id ? strrchr(id, '.') : NULL;
   uint64_t base = number ? 0 : (uint64_t)now_ns(CLOCK_REALTIME);
-  for (const char *cursor = id; number && cursor < (task ? number + strlen(number) : number); cursor++) base = (base ^ (unsigned char)*cursor) * 0x100000001b3u;
+  for (const char *cursor = id; number && cursor < (task ? number + strlen(number) : number); cursor++)
+    base = (base ^ (unsigned char)*cursor) * 0x100000001b3u;
   uint64_t index = task ? strtoull(task, NULL, 10) : number ? strtoull(number + 1, NULL, 10) : 0;
   int pid_max = 0;
   FILE *limit = fopen("/proc/sys/kernel/pid_max", "re");
@@ -391,7 +395,8 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
   if (!reason && is_restore && options->private_dir) {
     char job[PATH_MAX];
     snprintf(job, sizeof job, "%s/job", options->source);
-    if (access(job, F_OK) == 0 && (delete_tree(options->private_dir, options), rename(job, options->private_dir)) < 0) reason = errno_message("cannot move the job's directory out of the checkpoint", errno);
+    if (access(job, F_OK) == 0 && (delete_tree(options->private_dir, options), rename(job, options->private_dir)) < 0)
+      reason = errno_message("cannot move the job's directory out of the checkpoint", errno);
   }
   if (!reason) reason = setup_mounts();
   if (!reason) reason = clocks_restore(&image);

@@ -85,7 +85,8 @@ static bool list_children(struct walk *walk) {
     if (strcmp(child->d_name, ".") == 0 || strcmp(child->d_name, "..") == 0) continue;
     errno = ENAMETOOLONG;
     is_listed = snprintf(walk->path + size, sizeof walk->path - size, "/%s", child->d_name) < (int)(sizeof walk->path - size);
-    if (is_listed && !(walk->skips_mounts && (strcmp(walk->path, INTERNAL_DIR) == 0 || strcmp(walk->path, PRIVATE_DIR) == 0))) is_listed = list_entry(walk);
+    if (is_listed && !(walk->skips_mounts && (strcmp(walk->path, INTERNAL_DIR) == 0 || strcmp(walk->path, PRIVATE_DIR) == 0)))
+      is_listed = list_entry(walk);
     if (is_listed) walk->path[size] = 0;
   }
   if (directory) closedir(directory);

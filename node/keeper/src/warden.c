@@ -362,7 +362,8 @@ static bool open_streams(const struct spawn *spawn, int child_fds[5]) {
 /* Opening /dev/stderr reopens the pipe, so the job's user needs permission on the pipe itself. */
 static void chown_streams(const int child_fds[5], const struct identity *owner) {
   for (size_t i = 0; owner->switches_user && i < 5; i++)
-    if (child_fds[i] >= 0 && fchown(child_fds[i], owner->user, (gid_t)-1) < 0) log_error("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
+    if (child_fds[i] >= 0 && fchown(child_fds[i], owner->user, (gid_t)-1) < 0)
+      log_error("mosd-keeper: cannot give the task's user ownership of its stdio pipes: %s", strerror(errno));
 }
 
 static void handle_spawn(const struct frame *frame) {
@@ -387,7 +388,8 @@ static void handle_spawn(const struct frame *frame) {
   pid_t pid = -1;
   if (open_streams(&spawn, child_fds)) {
     chown_streams(child_fds, &spawn.identity);
-    pid = session_is_required(&spawn) ? session_start(frame, &spawn, child_fds, &session_holder, &session_hold_fd, &failure) : workload_start(&spawn, child_fds, &failure);
+    pid = session_is_required(&spawn) ? session_start(frame, &spawn, child_fds, &session_holder, &session_hold_fd, &failure)
+                                      : workload_start(&spawn, child_fds, &failure);
   } else {
     failure = (struct failure){.stage = STAGE_FORK, .error = errno};
   }

@@ -310,7 +310,9 @@ static bool diff_run(int pid, const struct page_run *run) {
     if (base_maps.items[i].pid == pid) base_map = &base_maps.items[i];
   size_t run_index = 0;
   for (uint64_t address = run->address, end = address + run->pages * PAGE; address < end;) {
-    while (base_map && run_index < base_map->count && (!base_map->runs[run_index].is_present || base_map->runs[run_index].address + base_map->runs[run_index].pages * PAGE <= address)) run_index++;
+    while (base_map && run_index < base_map->count &&
+           (!base_map->runs[run_index].is_present || base_map->runs[run_index].address + base_map->runs[run_index].pages * PAGE <= address))
+      run_index++;
     const struct page_run *base_run = base_map && run_index < base_map->count ? &base_map->runs[run_index] : NULL;
     bool is_in_base = base_run && base_run->address <= address;
     uint64_t batch_end = is_in_base ? base_run->address + base_run->pages * PAGE : base_run && base_run->address < end ? base_run->address : end;

@@ -147,7 +147,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
 
   private void format(boolean apply) throws IOException {
     try {
-      String enclosed = Braces.add(text, unit, trees.getSourcePositions());
+      String enclosed = BraceInserter.add(text, unit, trees.getSourcePositions());
       String wanted = formatUntilStable(enclosed);
       if (wanted.equals(text)) {
         checkColumns();

@@ -120,7 +120,7 @@ public final class Tidy {
     List<Finding> broken = new ArrayList<>();
     for (String file : files) {
       if (file.endsWith(".md")) {
-        Links.check(root, file, broken);
+        LinkChecker.check(root, file, broken);
       }
     }
     findings.addAll(broken);

@@ -24,9 +24,9 @@ final class BacklogBench {
 
   private BacklogBench() {}
 
-  static List<Figure> run(Path distribution, boolean quick) throws Exception {
+  static List<BenchResult> run(Path distribution, boolean quick) throws Exception {
     int jobs = quick ? QUICK_JOBS : JOBS;
-    try (Cluster one = new Cluster(distribution, 1)) {
+    try (BenchCluster one = new BenchCluster(distribution, 1)) {
       fill(one, jobs);
       double filled = ProcessUsage.residentMebibytes(one.daemons());
       Measurements starts = new Measurements();
@@ -45,14 +45,14 @@ final class BacklogBench {
       }
       String many = "%,d jobs".formatted(jobs);
       return List.of(
-          new Figure("backlog", "resident after submitting " + many, filled, "MiB", null, 1),
-          new Figure("backlog", "start after kill -9", starts.median(), "s", "< 7", STARTS),
-          new Figure(
+          new BenchResult("backlog", "resident after submitting " + many, filled, "MiB", null, 1),
+          new BenchResult("backlog", "start after kill -9", starts.median(), "s", "< 7", STARTS),
+          new BenchResult(
               "backlog", "resident after the restart", resident.median(), "MiB", "< 1024", STARTS));
     }
   }
 
-  private static void fill(Cluster one, int jobs) throws Exception {
+  private static void fill(BenchCluster one, int jobs) throws Exception {
     Callable<Void> client =
         () -> {
           byte[] word = new byte[LENGTH / 2];

@@ -13,7 +13,7 @@ import java.util.Optional;
  * Twelve bodies of unequal length, all started on one of four nodes: how long until the last has
  * ended, beside the least that is possible when work can be divided at will, beside the same under
  * the policy {@code static}, and beside Slurm's queue on four machines of the same share, in turns.
- * Then how soon a node that comes up has its part. See {@link Share} for the machines.
+ * Then how soon a node that comes up has its part. See {@link CpuShareProgram} for the machines.
  */
 final class BalanceBench {
   /**
@@ -32,33 +32,33 @@ final class BalanceBench {
   /** The load of a node on which hardly anything runs. */
   private static final double IDLE = 0.3;
 
-  private final Cluster cluster;
+  private final BenchCluster cluster;
   private final Path distribution;
   private final double scale;
 
-  private BalanceBench(Cluster cluster, Path distribution, double scale) {
+  private BalanceBench(BenchCluster cluster, Path distribution, double scale) {
     this.cluster = cluster;
     this.distribution = distribution;
     this.scale = scale;
   }
 
   /** The nodes are the bench's own: one core, sixteen slots, speed 1 each. */
-  static List<Figure> run(Path distribution, boolean quick) throws IOException {
-    try (Cluster cluster = Cluster.ofOneCore(distribution, NODES)) {
+  static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
+    try (BenchCluster cluster = BenchCluster.ofOneCore(distribution, NODES)) {
       return new BalanceBench(cluster, distribution, quick ? 0.05 : 1).run(quick ? 1 : 2);
     }
   }
 
-  private List<Figure> run(int rounds) throws IOException {
+  private List<BenchResult> run(int rounds) throws IOException {
     Measurements balanced = new Measurements();
     Measurements still = new Measurements();
     Measurements queued = new Measurements();
     Measurements moves = new Measurements();
     // A quick run shows that this bench works, not what others do, nor Slurm.
-    Optional<Slurm> slurm =
+    Optional<SlurmCluster> slurm =
         rounds == 1
             ? Optional.empty()
-            : Slurm.start(cluster.directory().resolve("slurm"), NODES, 1);
+            : SlurmCluster.start(cluster.directory().resolve("slurm"), NODES, 1);
     try {
       for (int round = 0; round < rounds; round++) {
         long before = moved();
@@ -73,32 +73,35 @@ final class BalanceBench {
         }
       }
     } finally {
-      slurm.ifPresent(Slurm::close);
+      slurm.ifPresent(SlurmCluster::close);
     }
     double bound = lengths().stream().mapToDouble(each -> each).sum() / NODES;
-    List<Figure> figures = new ArrayList<>();
-    figures.add(new Figure("balance", "lower bound, work freely divisible", bound, "s", null, 1));
+    List<BenchResult> figures = new ArrayList<>();
     figures.add(
-        new Figure(
+        new BenchResult("balance", "lower bound, work freely divisible", bound, "s", null, 1));
+    figures.add(
+        new BenchResult(
             "balance", "lower bound, equal CPU share per task", alike(lengths()), "s", null, 1));
     figures.add(
-        new Figure(
+        new BenchResult(
             "balance",
             "makespan, 12 tasks from 1 of 4 nodes",
             balanced.median(),
             "s",
             "< %.1f".formatted(bound * WITHIN),
             rounds));
-    figures.add(new Figure("balance", "migrations", moves.median(), "", null, rounds));
+    figures.add(new BenchResult("balance", "migrations", moves.median(), "", null, rounds));
     if (still.count() > 0) {
-      figures.add(new Figure("balance", "makespan, policy static", still.median(), "s", null, 1));
+      figures.add(
+          new BenchResult("balance", "makespan, policy static", still.median(), "s", null, 1));
     }
     figures.add(
         queued.count() > 0
-            ? new Figure("balance", "Slurm, queued on 4 nodes", queued.median(), "s", null, rounds)
-            : Figure.absent("balance", "Slurm, queued on 4 nodes: " + Slurm.missing()));
+            ? new BenchResult(
+                "balance", "Slurm, queued on 4 nodes", queued.median(), "s", null, rounds)
+            : BenchResult.absent("balance", "Slurm, queued on 4 nodes: " + SlurmCluster.missing()));
     figures.add(
-        new Figure("balance", "until a new node runs 3 of 12 tasks", joins(), "s", "< 10", 1));
+        new BenchResult("balance", "until a new node runs 3 of 12 tasks", joins(), "s", "< 10", 1));
     return figures;
   }
 
@@ -150,7 +153,7 @@ final class BalanceBench {
   }
 
   /** Opens the gate and waits for all. */
-  static double untilAllEnd(Cluster cluster, Path folder, int bodies) throws IOException {
+  static double untilAllEnd(BenchCluster cluster, Path folder, int bodies) throws IOException {
     Files.writeString(folder.resolve("go"), "");
     long begin = System.nanoTime();
     cluster.await("all tasks to end", () -> files(folder.resolve("done")) == bodies);
@@ -173,7 +176,7 @@ final class BalanceBench {
         () ->
             cluster.names().subList(0, NODES - 1).stream()
                 .allMatch(node -> files(on.resolve(node)) == 4));
-    Cluster.pause(6_000); // what has just arrived may not go on before its residency
+    BenchCluster.pause(6_000); // what has just arrived may not go on before its residency
     Thread starter = Thread.ofVirtual().start(() -> cluster.shell.run("mosixd", "start"));
     cluster.await("the node to be up", () -> isUp(last));
     long begin = System.nanoTime();
@@ -225,7 +228,7 @@ final class BalanceBench {
                   "--jar",
                   distribution.resolve("lib/demo/mosey-demo.jar").toString(),
                   "--class",
-                  Share.class.getName(),
+                  CpuShareProgram.class.getName(),
                   "--",
                   folder.toString(),
                   "body-" + body,

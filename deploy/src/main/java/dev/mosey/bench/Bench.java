@@ -22,14 +22,14 @@ import java.util.Map;
  */
 public final class Bench {
   private interface Measurement {
-    List<Figure> run(boolean quick) throws Exception;
+    List<BenchResult> run(boolean quick) throws Exception;
   }
 
   private final Path distribution;
   private final Path output;
 
   /** Three nodes for all that want them; null until somebody does. */
-  private Cluster cluster;
+  private BenchCluster cluster;
 
   private int moves = Integer.MAX_VALUE;
 
@@ -64,13 +64,13 @@ public final class Bench {
   /** Whether all could be measured. */
   private boolean measure(Map<String, Measurement> all, Collection<String> names, boolean quick)
       throws IOException {
-    List<Figure> figures = new ArrayList<>();
+    List<BenchResult> figures = new ArrayList<>();
     boolean complete = true;
     head();
     try {
       for (String name : names) {
         try {
-          List<Figure> some = all.get(name).run(quick);
+          List<BenchResult> some = all.get(name).run(quick);
           some.forEach(Bench::print);
           figures.addAll(some);
         } catch (DemoFailure failed) {
@@ -96,14 +96,14 @@ public final class Bench {
     all.put("home", quick -> HomeBench.run(output, quick));
     all.put("size", quick -> SizeBench.run(output, quick));
     all.put("backlog", quick -> BacklogBench.run(distribution, quick));
-    all.put("crowd", quick -> CrowdBench.run(distribution, quick));
+    all.put("crowd", quick -> ClusterFormationBench.run(distribution, quick));
     all.put("idle", quick -> IdleBench.run(cluster(), quick));
     all.put("start", quick -> StartBench.run(cluster(), quick));
-    all.put("typed", quick -> TypedBench.run(cluster(), quick));
+    all.put("typed", quick -> CommandLatencyBench.run(cluster(), quick));
     all.put("pipe", quick -> PipeBench.run(distribution, quick));
     all.put("files", quick -> FilesBench.run(distribution, quick));
     all.put("throughput", quick -> ThroughputBench.run(cluster(), quick));
-    all.put("moves", quick -> MovesBench.run(cluster(), distribution, quick, moves));
+    all.put("moves", quick -> MigrationBench.run(cluster(), distribution, quick, moves));
     all.put("live", quick -> LiveBench.run(cluster(), distribution, quick, moves));
     all.put("list", quick -> ListBench.run(cluster(), quick));
     all.put("slurm", quick -> SlurmBench.run(cluster(), distribution, quick));
@@ -111,9 +111,9 @@ public final class Bench {
     return all;
   }
 
-  private Cluster cluster() throws IOException {
+  private BenchCluster cluster() throws IOException {
     if (cluster == null) {
-      cluster = new Cluster(distribution, 3);
+      cluster = new BenchCluster(distribution, 3);
     }
     return cluster;
   }
@@ -123,7 +123,7 @@ public final class Bench {
         "%-11s %-40s %10s %-4s %-8s %s%n", "BENCH", "FIGURE", "VALUE", "", "AIM", "SAMPLES");
   }
 
-  private static void print(Figure figure) {
+  private static void print(BenchResult figure) {
     System.out.printf(
         Locale.ROOT,
         "%-11s %-40s %10s %-4s %-8s %d%s%n",
@@ -136,7 +136,8 @@ public final class Bench {
         figure.met() ? "" : "  missed");
   }
 
-  private static void write(Path output, List<Figure> figures, boolean quick) throws IOException {
+  private static void write(Path output, List<BenchResult> figures, boolean quick)
+      throws IOException {
     Map<String, Object> result = new LinkedHashMap<>();
     result.put("at", Instant.now().toString());
     result.put("quick", quick);

@@ -80,15 +80,15 @@ final class FilesBench implements AutoCloseable {
     this.mebibytes = isQuick ? 16 : 1024;
   }
 
-  static List<Figure> run(Path distribution, boolean isQuick) throws Exception {
+  static List<BenchResult> run(Path distribution, boolean isQuick) throws Exception {
     boolean isPossible =
         new UnixSystem().getUid() == 0
             && Stream.of(NUMPY, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
                 .allMatch(Files::exists);
     if (!isPossible) {
-      return List.of(Figure.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
+      return List.of(BenchResult.absent(NAME, "needs root, python3-numpy, sshd, sshfs"));
     }
-    List<Figure> figures = new ArrayList<>();
+    List<BenchResult> figures = new ArrayList<>();
     for (Duration delay : List.of(Duration.ZERO, Duration.ofMillis(1))) {
       try (FilesBench bench = new FilesBench(distribution, isQuick)) {
         bench.start(delay);
@@ -138,10 +138,11 @@ final class FilesBench implements AutoCloseable {
     }
   }
 
-  private List<Figure> measure(String suffix) throws IOException, InterruptedException {
-    List<Figure> figures = new ArrayList<>();
+  private List<BenchResult> measure(String suffix) throws IOException, InterruptedException {
+    List<BenchResult> figures = new ArrayList<>();
     long first = onHomeTimed("mosrun -r beta true");
-    figures.add(new Figure(NAME, "first task, new mount" + suffix, first / 1e6, "ms", null, 1));
+    figures.add(
+        new BenchResult(NAME, "first task, new mount" + suffix, first / 1e6, "ms", null, 1));
     for (Work work : WORK) {
       System.err.println("bench: " + work.name() + suffix);
       boolean isWarm = work.localRatio() > 0;
@@ -173,9 +174,9 @@ final class FilesBench implements AutoCloseable {
     return figures;
   }
 
-  private static Figure figure(String name, String way, Measurements all, double goal) {
+  private static BenchResult figure(String name, String way, Measurements all, double goal) {
     String aim = way.equals("mosey") ? "< " + Math.round(goal) : null;
-    return new Figure(NAME, name + ": " + way, all.median(), "ms", aim, all.count());
+    return new BenchResult(NAME, name + ": " + way, all.median(), "ms", aim, all.count());
   }
 
   private double sample(Work work, String way) throws IOException, InterruptedException {

@@ -2,13 +2,13 @@ package dev.mosey.bench;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.home.HomeParts;
+import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreBench;
 import dev.mosey.node.store.StoreSettings;
@@ -67,7 +67,7 @@ final class HomeBench {
     this.home = home;
   }
 
-  static List<Figure> run(Path place, boolean quick) throws Exception {
+  static List<BenchResult> run(Path place, boolean quick) throws Exception {
     // By one thread, before several ask at once.
     LoggerFactory.getILoggerFactory();
     Path directory = Files.createTempDirectory(Files.createDirectories(place), "home-");
@@ -95,10 +95,10 @@ final class HomeBench {
       delete(directory);
     }
     return List.of(
-        new Figure("home", "single submit, p50", lone.median(), "ms", "< 1", rounds),
-        new Figure(
+        new BenchResult("home", "single submit, p50", lone.median(), "ms", "< 1", rounds),
+        new BenchResult(
             "home", "floor: 4 KiB appended and synced, p50", disk.median(), "ms", null, rounds),
-        new Figure(
+        new BenchResult(
             "home",
             "submits, " + IN_FLIGHT + " in flight",
             many.median(),
@@ -113,11 +113,11 @@ final class HomeBench {
   }
 
   static ActorSystem<Home.Command> start(NodeStore store) throws IOException {
-    Problems problems = new Problems();
+    ConfigProblems problems = new ConfigProblems();
     NodeSettings settings = SettingsLoader.load(Map.of(), null, Map.of(), problems);
     HostId self = new HostId(NAME, store.directory().identity().session());
-    Post nobody =
-        new Post() {
+    Transport nobody =
+        new Transport() {
           @Override
           public HostId self() {
             return self;
@@ -128,8 +128,8 @@ final class HomeBench {
             // Nothing runs anywhere.
           }
         };
-    HomeParts parts =
-        new HomeParts(
+    HomeDependencies parts =
+        new HomeDependencies(
             nobody,
             store.home(),
             "mosey.journal",

@@ -10,14 +10,14 @@ final class IdleBench {
 
   private IdleBench() {}
 
-  static List<Figure> run(Cluster cluster, boolean quick) {
+  static List<BenchResult> run(BenchCluster cluster, boolean quick) {
     long millis = quick ? MILLIS / QUICK : MILLIS;
     Measurements resident = new Measurements();
     Measurements processor = new Measurements();
-    Cluster.pause(quick ? SETTLING_MILLIS / QUICK : SETTLING_MILLIS);
+    BenchCluster.pause(quick ? SETTLING_MILLIS / QUICK : SETTLING_MILLIS);
     List<ProcessHandle> daemons = cluster.daemons();
     List<Double> before = daemons.stream().map(IdleBench::processorMillis).toList();
-    Cluster.pause(millis);
+    BenchCluster.pause(millis);
     for (int i = 0; i < daemons.size(); i++) {
       processor.add((processorMillis(daemons.get(i)) - before.get(i)) * 100 / millis);
       resident.add(ProcessUsage.residentMebibytes(List.of(daemons.get(i))));
@@ -25,10 +25,10 @@ final class IdleBench {
     Measurements starts = new Measurements();
     cluster.startCosts.forEach(starts::add);
     return List.of(
-        new Figure("idle", "start of three nodes", cluster.startMillis, "ms", "< 5000", 1),
-        new Figure("idle", "CPU time of a start", starts.median(), "ms", null, 3),
-        new Figure("idle", "resident memory", resident.median(), "MiB", "< 150", 3),
-        new Figure("idle", "CPU use of one core", processor.median(), "%", "< 1", 3));
+        new BenchResult("idle", "start of three nodes", cluster.startMillis, "ms", "< 5000", 1),
+        new BenchResult("idle", "CPU time of a start", starts.median(), "ms", null, 3),
+        new BenchResult("idle", "resident memory", resident.median(), "MiB", "< 150", 3),
+        new BenchResult("idle", "CPU use of one core", processor.median(), "%", "< 1", 3));
   }
 
   private static double processorMillis(ProcessHandle daemon) {

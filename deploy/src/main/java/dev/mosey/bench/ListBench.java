@@ -18,7 +18,7 @@ final class ListBench {
 
   private ListBench() {}
 
-  static List<Figure> run(Cluster cluster, boolean quick) throws Exception {
+  static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
     AtomicBoolean over = new AtomicBoolean();
     AtomicInteger submitted = new AtomicInteger();
     long begun = System.nanoTime();
@@ -45,26 +45,27 @@ final class ListBench {
     cluster.shell.run("mosq", "cancel", "--yes", "all");
     int count = lists.count();
     return List.of(
-        new Figure("list", "concurrent submissions", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),
-        new Figure("list", "mosq list, p50", lists.median(), "ms", "< 50", count),
-        new Figure("list", "mosq list, p95", lists.quantile(0.95), "ms", null, count));
+        new BenchResult(
+            "list", "concurrent submissions", rate, "/s", "> " + WANTED_RATE * 9 / 10, 1),
+        new BenchResult("list", "mosq list, p50", lists.median(), "ms", "< 50", count),
+        new BenchResult("list", "mosq list, p95", lists.quantile(0.95), "ms", null, count));
   }
 
   /** All clients together keep to the rate. */
   private static void submit(
-      Cluster cluster, long begun, AtomicInteger submitted, AtomicBoolean over) {
+      BenchCluster cluster, long begun, AtomicInteger submitted, AtomicBoolean over) {
     Map<String, Object> job = Map.of("command", List.of("true"), "cwd", "/", "hold", true);
     while (!over.get()) {
       long due = submitted.incrementAndGet() * 1_000L / WANTED_RATE;
       long now = (System.nanoTime() - begun) / 1_000_000;
       if (due > now) {
-        Cluster.pause(due - now);
+        BenchCluster.pause(due - now);
       }
       cluster.post("alpha", "jobs", job);
     }
   }
 
-  private static double list(Cluster cluster) throws Exception {
+  private static double list(BenchCluster cluster) throws Exception {
     long begun = System.nanoTime();
     int status =
         cluster

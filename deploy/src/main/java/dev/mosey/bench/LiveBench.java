@@ -77,12 +77,12 @@ final class LiveBench {
   private LiveBench() {}
 
   /** Moves programs of all sizes. */
-  static List<Figure> run(Cluster cluster, Path distribution, boolean quick, int most)
+  static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick, int most)
       throws IOException {
     if (!cluster.get("alpha", "nodes/alpha").path("labels").toString().contains("\"live\"")) {
-      return List.of(Figure.absent("live", "live migration is unavailable on this machine"));
+      return List.of(BenchResult.absent("live", "live migration is unavailable on this machine"));
     }
-    List<Figure> figures = new ArrayList<>(starts(cluster, quick ? QUICK_STARTS : STARTS));
+    List<BenchResult> figures = new ArrayList<>(starts(cluster, quick ? QUICK_STARTS : STARTS));
     for (Size size : SIZES) {
       int moves = Math.min(most, quick ? size.quickMoves : size.moves);
       figures.addAll(moves(cluster, distribution, size, moves));
@@ -91,8 +91,8 @@ final class LiveBench {
   }
 
   /** One here, one there, so that both meet the same machine. */
-  private static List<Figure> moves(Cluster cluster, Path distribution, Size size, int moves)
-      throws IOException {
+  private static List<BenchResult> moves(
+      BenchCluster cluster, Path distribution, Size size, int moves) throws IOException {
     Path own = Files.createTempDirectory(cluster.directory(), "by-hand-");
     List<String> command =
         new ArrayList<>(List.of("bash", "-c", BY_HAND, "by-hand", natives(distribution), "" + own));
@@ -103,9 +103,9 @@ final class LiveBench {
     try (BufferedWriter orders = process.outputWriter();
         BufferedReader answers = process.inputReader()) {
       id = submit(cluster, size);
-      Cluster.pause(1_000L * size.beginSeconds());
+      BenchCluster.pause(1_000L * size.beginSeconds());
       for (int move = 1; move <= moves; move++) {
-        Cluster.pause(1_000);
+        BenchCluster.pause(1_000);
         orders.write("move\n");
         orders.flush();
         if (answers.readLine() == null) {
@@ -113,7 +113,7 @@ final class LiveBench {
         }
         move(cluster, id, move);
       }
-      Cluster.pause(2_000);
+      BenchCluster.pause(2_000);
     }
     Measurements floor = longest(Files.readString(own.resolve("said")), moves);
     Measurements pauses = longest(cluster.shell.run("mosq", "logs", id), moves);
@@ -122,9 +122,9 @@ final class LiveBench {
     double ratio = pauses.median() / floor.median();
     String aim = size.mebibytes == 0 ? "< 1.3" : "< 1";
     return List.of(
-        new Figure("live", name + "CRIU alone, p50", floor.median(), "ms", null, moves),
-        new Figure("live", name + "pause, p50", pauses.median(), "ms", null, moves),
-        new Figure("live", name + "pause / CRIU alone", ratio, "", aim, moves));
+        new BenchResult("live", name + "CRIU alone, p50", floor.median(), "ms", null, moves),
+        new BenchResult("live", name + "pause, p50", pauses.median(), "ms", null, moves),
+        new BenchResult("live", name + "pause / CRIU alone", ratio, "", aim, moves));
   }
 
   private static String natives(Path distribution) {
@@ -136,7 +136,7 @@ final class LiveBench {
   }
 
   /** What it costs a command to be started so that it can move, beside one that can't, in turn. */
-  private static List<Figure> starts(Cluster cluster, int pairs) {
+  private static List<BenchResult> starts(BenchCluster cluster, int pairs) {
     Measurements live = new Measurements();
     Measurements plain = new Measurements();
     for (int pair = -WARMING; pair < pairs; pair++) {
@@ -149,9 +149,10 @@ final class LiveBench {
     }
     double more = live.median() - plain.median();
     return List.of(
-        new Figure("live", "submit to start, p50", live.median(), "ms", null, pairs),
-        new Figure("live", "the same with --move never, p50", plain.median(), "ms", null, pairs),
-        new Figure("live", "added start latency, p50", more, "ms", "< 10", pairs));
+        new BenchResult("live", "submit to start, p50", live.median(), "ms", null, pairs),
+        new BenchResult(
+            "live", "the same with --move never, p50", plain.median(), "ms", null, pairs),
+        new BenchResult("live", "added start latency, p50", more, "ms", "< 10", pairs));
   }
 
   /** As many as there were moves: the rest is the machine's. */
@@ -165,7 +166,7 @@ final class LiveBench {
     return samples;
   }
 
-  private static String submit(Cluster cluster, Size size) {
+  private static String submit(BenchCluster cluster, Size size) {
     List<String> words =
         new ArrayList<>(List.of("mosq", "submit", "--move", "live", "--on", "alpha,beta", "--"));
     words.addAll(program(size));
@@ -175,13 +176,13 @@ final class LiveBench {
     return id;
   }
 
-  private static void move(Cluster cluster, String id, int wanted) {
+  private static void move(BenchCluster cluster, String id, int wanted) {
     String to = show(cluster, id).path("host").asText().equals("alpha") ? "beta" : "alpha";
     cluster.shell.run("migrate", id, to);
     cluster.await("move " + wanted, () -> show(cluster, id).path("moves").size() >= wanted);
   }
 
-  private static JsonNode show(Cluster cluster, String id) {
+  private static JsonNode show(BenchCluster cluster, String id) {
     return cluster.get("alpha", "jobs/" + id);
   }
 }

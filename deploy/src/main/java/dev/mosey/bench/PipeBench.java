@@ -1,6 +1,6 @@
 package dev.mosey.bench;
 
-import dev.mosey.chaos.Networks;
+import dev.mosey.chaos.NodeNetworks;
 import dev.mosey.demo.CleanUp;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.demo.Shell;
@@ -31,7 +31,7 @@ final class PipeBench implements AutoCloseable {
 
   private final Path distribution;
   private final Path directory;
-  private final Networks networks = new Networks(List.of("alpha", "beta"));
+  private final NodeNetworks networks = new NodeNetworks(List.of("alpha", "beta"));
   private final Map<String, Shell> shells = new HashMap<>();
   private final CleanUp cleanUp;
 
@@ -41,16 +41,16 @@ final class PipeBench implements AutoCloseable {
     this.cleanUp = new CleanUp(this::end);
   }
 
-  static List<Figure> run(Path distribution, boolean quick) throws IOException {
-    if (!Networks.arePossible()) {
-      return List.of(Figure.absent(NAME, "two machines (needs root and the command ip)"));
+  static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
+    if (!NodeNetworks.arePossible()) {
+      return List.of(BenchResult.absent(NAME, "two machines (needs root and the command ip)"));
     }
     try (PipeBench bench = new PipeBench(distribution)) {
       return bench.measure(quick ? QUICK_BYTES : BYTES, quick ? 1 : ROUNDS);
     }
   }
 
-  private List<Figure> measure(long bytes, int rounds) throws IOException {
+  private List<BenchResult> measure(long bytes, int rounds) throws IOException {
     String start = "mosixd start --patience 150s --name alpha --host " + networks.address("alpha");
     type("alpha", start);
     String invitation = type("alpha", "moskey invite -o quiet").strip();
@@ -73,14 +73,14 @@ final class PipeBench implements AutoCloseable {
         rates.computeIfAbsent(way.getKey(), _ -> new Measurements()).add(bytes / 1e6 / seconds);
       }
     }
-    List<Figure> figures = new ArrayList<>();
+    List<BenchResult> figures = new ArrayList<>();
     String aim =
         ssh.map(_ -> "> " + Math.round(rates.get("baseline: a | ssh beta cat | c").median()))
             .orElse(null);
     rates.forEach(
         (way, samples) ->
             figures.add(
-                new Figure(
+                new BenchResult(
                     NAME,
                     way,
                     samples.median(),
@@ -88,7 +88,7 @@ final class PipeBench implements AutoCloseable {
                     way.startsWith("baseline") ? null : aim,
                     samples.count())));
     if (ssh.isEmpty()) {
-      figures.add(Figure.absent(NAME, "baseline: ssh (openssh-server is not installed)"));
+      figures.add(BenchResult.absent(NAME, "baseline: ssh (openssh-server is not installed)"));
     }
     return figures;
   }

@@ -25,23 +25,23 @@ final class SizeBench {
 
   private SizeBench() {}
 
-  static List<Figure> run(Path place, boolean quick) throws Exception {
+  static List<BenchResult> run(Path place, boolean quick) throws Exception {
     int few = Integer.getInteger("mosey.bench.jobs", quick ? QUICK_FEW : FEW);
     measure(place, few);
     Cost small = measure(place, few);
     Cost large = measure(place, TIMES * few);
     String jobs = "%,d jobs of 2 KB".formatted(TIMES * few);
     return List.of(
-        new Figure("size", "opening " + jobs, large.millis, "ms", null, 1),
-        new Figure("size", "heap of " + jobs, large.mebibytes, "MiB", null, 1),
-        new Figure(
+        new BenchResult("size", "opening " + jobs, large.millis, "ms", null, 1),
+        new BenchResult("size", "heap of " + jobs, large.mebibytes, "MiB", null, 1),
+        new BenchResult(
             "size",
             "time, relative to a tenth of the jobs",
             large.millis / small.millis,
             "x",
             "< 12",
             1),
-        new Figure(
+        new BenchResult(
             "size",
             "heap, relative to a tenth of the jobs",
             large.mebibytes / small.mebibytes,

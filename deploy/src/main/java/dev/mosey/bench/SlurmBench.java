@@ -28,12 +28,12 @@ final class SlurmBench {
           "make", "a makefile's 25 programs by srun",
           "snakemake", "a Snakefile's 25 jobs");
 
-  private final Cluster cluster;
+  private final BenchCluster cluster;
   private final Path distribution;
   private final Path script;
-  private final List<Figure> figures = new ArrayList<>();
+  private final List<BenchResult> figures = new ArrayList<>();
 
-  private SlurmBench(Cluster cluster, Path distribution) throws IOException {
+  private SlurmBench(BenchCluster cluster, Path distribution) throws IOException {
     this.cluster = cluster;
     this.distribution = distribution;
     this.script = Files.createTempFile(cluster.directory(), "slurm-", ".sh");
@@ -42,31 +42,32 @@ final class SlurmBench {
     }
   }
 
-  static List<Figure> run(Cluster cluster, Path distribution, boolean quick)
+  static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick)
       throws IOException, InterruptedException {
     SlurmBench bench = new SlurmBench(cluster, distribution);
     // Starting Slurm takes longer than a quick run may.
-    Optional<Slurm> slurm =
+    Optional<SlurmCluster> slurm =
         quick
             ? Optional.empty()
-            : Slurm.start(Files.createTempDirectory("mosey-bench-slurm-"), NODES, CORES);
+            : SlurmCluster.start(Files.createTempDirectory("mosey-bench-slurm-"), NODES, CORES);
     try {
       for (String work : List.of("scripts", "make", "snakemake")) {
         bench.compare(work, slurm, quick ? 1 : 3);
       }
     } finally {
-      slurm.ifPresent(Slurm::close);
+      slurm.ifPresent(SlurmCluster::close);
     }
-    if (slurm.isEmpty() && Slurm.missing() != null) {
-      bench.figures.add(Figure.absent(NAME, "baseline: Slurm (" + Slurm.missing() + ")"));
+    if (slurm.isEmpty() && SlurmCluster.missing() != null) {
+      bench.figures.add(
+          BenchResult.absent(NAME, "baseline: Slurm (" + SlurmCluster.missing() + ")"));
     }
     return bench.figures;
   }
 
-  private void compare(String work, Optional<Slurm> slurm, int rounds)
+  private void compare(String work, Optional<SlurmCluster> slurm, int rounds)
       throws IOException, InterruptedException {
     if (work.equals("snakemake") && !Files.isExecutable(Path.of("/usr/bin/snakemake"))) {
-      figures.add(Figure.absent(NAME, "Snakemake (it is not installed)"));
+      figures.add(BenchResult.absent(NAME, "Snakemake (it is not installed)"));
       return;
     }
     Map<String, Measurements> times = new LinkedHashMap<>();
@@ -82,9 +83,10 @@ final class SlurmBench {
     times.forEach(
         (who, taken) ->
             figures.add(
-                new Figure(NAME, who + WORKS.get(work), taken.median(), "s", null, rounds)));
+                new BenchResult(NAME, who + WORKS.get(work), taken.median(), "s", null, rounds)));
     if (slurm.isPresent()) {
-      figures.add(new Figure(NAME, work + ": lines that differ", different, "", "< 1", rounds));
+      figures.add(
+          new BenchResult(NAME, work + ": lines that differ", different, "", "< 1", rounds));
     }
   }
 

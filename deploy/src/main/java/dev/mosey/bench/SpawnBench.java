@@ -1,15 +1,15 @@
 package dev.mosey.bench;
 
 import dev.mosey.demo.DemoFailure;
-import dev.mosey.node.keeper.BodyExit;
-import dev.mosey.node.keeper.BodyListener;
-import dev.mosey.node.keeper.BodyRefusal;
-import dev.mosey.node.keeper.BodySpec;
-import dev.mosey.node.keeper.BodyStream;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperBody;
 import dev.mosey.node.keeper.KeeperSettings;
+import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.keeper.StartFailure;
+import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.keeper.WorkloadListener;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.keeper.WorkloadStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -41,7 +41,7 @@ final class SpawnBench {
 
   private SpawnBench() {}
 
-  static List<Figure> run(boolean quick) throws Exception {
+  static List<BenchResult> run(boolean quick) throws Exception {
     int spawns = quick ? QUICK : SPAWNS;
     int rounds = quick ? 1 : ROUNDS;
     Map<String, Measurements> rates = new LinkedHashMap<>();
@@ -78,20 +78,20 @@ final class SpawnBench {
         }
       }
     }
-    List<Figure> figures = new ArrayList<>();
+    List<BenchResult> figures = new ArrayList<>();
     rates.forEach(
         (way, rate) -> {
-          figures.add(new Figure("spawn", way, rate.median(), "/s", null, rounds));
+          figures.add(new BenchResult("spawn", way, rate.median(), "/s", null, rounds));
           double each = processor.get(way).median();
-          figures.add(new Figure("spawn", way + ", CPU each", each, "ms", null, rounds));
+          figures.add(new BenchResult("spawn", way + ", CPU each", each, "ms", null, rounds));
         });
     return figures;
   }
 
   private static void keep(Keeper keeper, int spawns, int parallel) throws InterruptedException {
     Ends ends = new Ends(parallel);
-    BodySpec spec =
-        BodySpec.of("/bin/true").environment(Map.of("PATH", "/usr/bin:/bin")).nice(5).build();
+    WorkloadSpec spec =
+        WorkloadSpec.of("/bin/true").environment(Map.of("PATH", "/usr/bin:/bin")).nice(5).build();
     for (int i = 0; i < spawns; i++) {
       ends.await(1);
       keeper.spawn(spec, ends);
@@ -144,7 +144,7 @@ final class SpawnBench {
   }
 
   /** Lets so many run at once. */
-  private static final class Ends implements BodyListener {
+  private static final class Ends implements WorkloadListener {
     private final Semaphore free;
     private final AtomicInteger failed = new AtomicInteger();
 
@@ -159,7 +159,7 @@ final class SpawnBench {
     }
 
     @Override
-    public void exited(KeeperBody body, BodyExit exit) {
+    public void exited(KeeperWorkload body, WorkloadExit exit) {
       if (exit.shellStatus() != 0) {
         failed.incrementAndGet();
       }
@@ -167,24 +167,24 @@ final class SpawnBench {
     }
 
     @Override
-    public void refused(KeeperBody body, BodyRefusal refusal) {
+    public void refused(KeeperWorkload body, StartFailure refusal) {
       failed.incrementAndGet();
       free.release();
     }
 
     @Override
-    public void lost(KeeperBody body, String reason) {
+    public void lost(KeeperWorkload body, String reason) {
       failed.incrementAndGet();
       free.release();
     }
 
     @Override
-    public void started(KeeperBody body, long pid) {}
+    public void started(KeeperWorkload body, long pid) {}
 
     @Override
-    public void output(KeeperBody body, BodyStream stream, byte[] bytes) {}
+    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {}
 
     @Override
-    public void leaseLapsed(KeeperBody body) {}
+    public void leaseLapsed(KeeperWorkload body) {}
   }
 }

@@ -20,7 +20,7 @@ final class StartBench {
 
   private StartBench() {}
 
-  static List<Figure> run(Cluster cluster, boolean quick) throws IOException {
+  static List<BenchResult> run(BenchCluster cluster, boolean quick) throws IOException {
     int warming = quick ? QUICK_WARMING : WARMING;
     int all = warming + (quick ? QUICK : COUNT);
     Measurements inside = new Measurements();
@@ -37,17 +37,18 @@ final class StartBench {
       }
     }
     return List.of(
-        new Figure(
+        new BenchResult(
             "start",
             "submit to start in the daemon, p50",
             inside.median(),
             "ms",
             "< 10",
             inside.count()),
-        new Figure("start", "the same, p95", inside.quantile(0.95), "ms", null, inside.count()),
-        new Figure(
+        new BenchResult(
+            "start", "the same, p95", inside.quantile(0.95), "ms", null, inside.count()),
+        new BenchResult(
             "start", "with the HTTP request, p50", whole.median(), "ms", null, whole.count()),
-        new Figure(
+        new BenchResult(
             "start",
             "floor: ProcessBuilder alone, p50",
             floor.median(),
@@ -62,7 +63,7 @@ final class StartBench {
   record Start(double asked, double taken, double began) {}
 
   /** Starts one that may move in that way, and waits for its end. */
-  static Start one(Cluster cluster, String move) {
+  static Start one(BenchCluster cluster, String move) {
     double asked = nowMillis();
     Map<String, Object> wish = Map.of("command", COMMAND, "cwd", "/", "move", move);
     String id = cluster.post("alpha", "jobs", wish).path("id").asText();

@@ -22,11 +22,11 @@ final class ThroughputBench {
   private static final int ARRAY = 2000;
   private static final int CLIENTS = 8;
 
-  private final Cluster cluster;
+  private final BenchCluster cluster;
   private final int tasks;
   private int keys;
 
-  private ThroughputBench(Cluster cluster, int tasks) {
+  private ThroughputBench(BenchCluster cluster, int tasks) {
     this.cluster = cluster;
     this.tasks = tasks;
   }
@@ -38,12 +38,12 @@ final class ThroughputBench {
 
   private record Measured(String name, Way way, int count, String rate, String processor) {}
 
-  static List<Figure> run(Cluster cluster, boolean quick) throws Exception {
+  static List<BenchResult> run(BenchCluster cluster, boolean quick) throws Exception {
     ThroughputBench bench = new ThroughputBench(cluster, quick ? ARRAY / 10 : ARRAY);
     return bench.measure(quick ? 1 : ROUNDS);
   }
 
-  private List<Figure> measure(int rounds) throws Exception {
+  private List<BenchResult> measure(int rounds) throws Exception {
     List<Measured> ways = new ArrayList<>();
     ways.add(new Measured("one array", this::array, tasks, "> 500", "< 4"));
     ways.add(new Measured("one by one", this::singles, tasks / 2, null, null));
@@ -71,13 +71,13 @@ final class ThroughputBench {
         processor.get(i).add((processorMillis() - before) / each.count);
       }
     }
-    List<Figure> figures = new ArrayList<>();
+    List<BenchResult> figures = new ArrayList<>();
     for (int i = 0; i < ways.size(); i++) {
       Measured each = ways.get(i);
       figures.add(
-          new Figure("throughput", each.name, rates.get(i).median(), "/s", each.rate, rounds));
+          new BenchResult("throughput", each.name, rates.get(i).median(), "/s", each.rate, rounds));
       figures.add(
-          new Figure(
+          new BenchResult(
               "throughput",
               each.name + ", CPU per job",
               processor.get(i).median(),

@@ -1,14 +1,14 @@
 package dev.mosey.chaos;
 
-import static dev.mosey.chaos.Judge.Promise.DAMAGE_UNSEEN;
-import static dev.mosey.chaos.Judge.Promise.TWICE_SUBMITTED;
+import static dev.mosey.chaos.HistoryChecker.Promise.DAMAGE_UNSEEN;
+import static dev.mosey.chaos.HistoryChecker.Promise.TWICE_SUBMITTED;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.chaos.Judge.Broken;
-import dev.mosey.chaos.Judge.Facts;
-import dev.mosey.chaos.Judge.Said;
-import dev.mosey.chaos.Judge.Verdict;
-import dev.mosey.chaos.Judge.Wanted;
+import dev.mosey.chaos.HistoryChecker.Broken;
+import dev.mosey.chaos.HistoryChecker.Facts;
+import dev.mosey.chaos.HistoryChecker.Said;
+import dev.mosey.chaos.HistoryChecker.Verdict;
+import dev.mosey.chaos.HistoryChecker.Wanted;
 import dev.mosey.demo.DemoFailure;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;
@@ -52,25 +52,25 @@ public final class Chaos {
   /** After the lease, until the last attempt is gone and the next is there. */
   private static final double TO_BEGIN_SECONDS = 3;
 
-  private final Options options;
+  private final ChaosOptions options;
   private final Path directory;
   private final ChaosTestbed ground;
   private final List<ChaosNode> nodes = new ArrayList<>();
-  private final Access access;
-  private final Doors doors;
-  private final Trouble trouble;
-  private final Crowd crowd;
+  private final AuthenticatedClient access;
+  private final FailoverClient doors;
+  private final FaultInjector trouble;
+  private final LoadGenerator crowd;
 
-  private Chaos(Options options, Path directory) throws IOException, InterruptedException {
+  private Chaos(ChaosOptions options, Path directory) throws IOException, InterruptedException {
     this.options = options;
     this.directory = directory;
     Path keys = directory.resolve("key");
     Path settings = directory.resolve("mosd.conf");
     Path script = directory.resolve("witness.sh");
-    Files.writeString(script, Witness.SCRIPT);
+    Files.writeString(script, WitnessLog.SCRIPT);
     Path jar = options.distribution().resolve("lib/demo/mosey-demo.jar");
     Path files = directory.resolve("witness.image");
-    try (InputStream image = DirectoryImage.pack(Map.of(Witness.BROUGHT, script), Bounds.ANY)) {
+    try (InputStream image = DirectoryImage.pack(Map.of(WitnessLog.BROUGHT, script), Bounds.ANY)) {
       Files.copy(image, files);
     }
     Path home = Files.createDirectory(directory.resolve("home"));
@@ -81,19 +81,19 @@ public final class Chaos {
     for (String name : NAMES) {
       nodes.add(node(name, keys, settings));
     }
-    this.access = new Access(keys);
-    this.doors = new Doors(nodes, access, new Random(options.seed() + 7));
-    this.trouble = new Trouble(nodes, doors, ground, options);
+    this.access = new AuthenticatedClient(keys);
+    this.doors = new FailoverClient(nodes, access, new Random(options.seed() + 7));
+    this.trouble = new FaultInjector(nodes, doors, ground, options);
     Path log = directory.resolve("witness");
     this.crowd =
-        new Crowd(
+        new LoadGenerator(
             doors,
-            new Crowd.Place(log, script, jar, files, home, ground.homeDirectories()),
+            new LoadGenerator.Place(log, script, jar, files, home, ground.homeDirectories()),
             trouble::killed,
             options);
   }
 
-  private static String settings(Options options, Database database) {
+  private static String settings(ChaosOptions options, ChaosDatabase database) {
     List<String> lines = new ArrayList<>();
     lines.add("mosd.cluster.stable-after = 3s");
     lines.add("mosd.shutdown.drain = 5s");
@@ -114,18 +114,18 @@ public final class Chaos {
     return String.join("\n", lines) + "\n";
   }
 
-  /** The first argument is the distribution, the rest what was typed: {@link Options}. */
+  /** The first argument is the distribution, the rest what was typed: {@link ChaosOptions}. */
   public static void main(String[] arguments) throws Exception {
-    Options options;
+    ChaosOptions options;
     try {
       List<String> words = List.of(arguments).subList(1, arguments.length);
-      Parsed<?> typed = Parser.parse(Options.COMMAND, words);
+      Parsed<?> typed = Parser.parse(ChaosOptions.COMMAND, words);
       String asked = Help.asked(typed, WIDTH);
       if (asked != null) {
         System.out.print(asked);
         return;
       }
-      options = Options.of(Path.of(arguments[0]).toAbsolutePath(), typed);
+      options = ChaosOptions.of(Path.of(arguments[0]).toAbsolutePath(), typed);
     } catch (Failure refused) {
       System.err.println("chaos: " + refused.getMessage());
       System.err.println("hint: " + Objects.requireNonNullElse(refused.hint(), "see --help"));
@@ -138,9 +138,9 @@ public final class Chaos {
   }
 
   /** Whether each promise is missed when it is taken back. */
-  private static boolean proves(Options options) throws Exception {
+  private static boolean proves(ChaosOptions options) throws Exception {
     boolean all = true;
-    for (Options.Without without : Options.Without.values()) {
+    for (ChaosOptions.Without without : ChaosOptions.Without.values()) {
       say("without " + without.word() + ": expecting the checker to find a violation");
       boolean seen =
           play(options.without(without)).stream()
@@ -153,7 +153,7 @@ public final class Chaos {
   }
 
   /** What was found broken; nothing if the run itself has failed. */
-  private static Optional<List<Broken>> play(Options options) throws Exception {
+  private static Optional<List<Broken>> play(ChaosOptions options) throws Exception {
     Path directory = Files.createTempDirectory("mosey-chaos-");
     Chaos chaos = new Chaos(options, directory);
     Optional<List<Broken>> broken = Optional.empty();
@@ -196,7 +196,7 @@ public final class Chaos {
   /** Every promise that was broken. */
   private List<Broken> run() throws Exception {
     say("seed " + options.seed() + ": starting " + nodes.size() + " nodes");
-    EnumSet<Plan.Needs> missing = EnumSet.of(Plan.Needs.NETWORKS, Plan.Needs.DISKS);
+    EnumSet<FaultPlan.Needs> missing = EnumSet.of(FaultPlan.Needs.NETWORKS, FaultPlan.Needs.DISKS);
     missing.removeAll(ground.there());
     if (!missing.isEmpty()) {
       say("not running as root; skipping the faults that need " + missing);
@@ -213,17 +213,17 @@ public final class Chaos {
     FutureTask<Void> working = new FutureTask<>(crowd, null);
     Thread.ofPlatform().name("crowd").start(working);
     Verdict verdict;
-    List<Witness.Line> lines;
-    try (Pulse pulse = new Pulse(nodes, access)) {
+    List<WitnessLog.Line> lines;
+    try (ReadinessMonitor pulse = new ReadinessMonitor(nodes, access)) {
       trouble.run((long) (options.minutes() * 60_000));
       say("all faults are repaired; waiting for all nodes to rejoin and all jobs to finish");
       awaitAll();
       crowd.close();
       working.get();
       Map<String, Said> said = settle();
-      lines = Witness.read(directory.resolve("witness"));
+      lines = WitnessLog.read(directory.resolve("witness"));
       verdict =
-          Judge.of(
+          HistoryChecker.of(
               new Facts(
                   crowd.wanted(), said, lines, trouble.killed(), pulse.gaps(), recoverySeconds()));
     }
@@ -259,7 +259,7 @@ public final class Chaos {
               hands.submit(() -> said(each.id()).ifPresent(now -> said.put(each.id(), now))));
         }
       }
-      Crowd.check(asking);
+      LoadGenerator.check(asking);
       left.removeIf(each -> said.containsKey(each.id()) && said.get(each.id()).isEnd());
       if (left.size() < before) {
         progress = System.nanoTime();
@@ -276,8 +276,9 @@ public final class Chaos {
 
   private Optional<Said> said(String id) {
     // Waits a little for one that runs, and for files that are on their way to their user.
-    Optional<Doors.Answer> job = doors.ask("GET", "jobs/" + id + "/wait?timeout=5", null, null);
-    Optional<Doors.Answer> output = doors.ask("GET", "jobs/" + id + "/output", null, null);
+    Optional<FailoverClient.Answer> job =
+        doors.ask("GET", "jobs/" + id + "/wait?timeout=5", null, null);
+    Optional<FailoverClient.Answer> output = doors.ask("GET", "jobs/" + id + "/output", null, null);
     if (job.isEmpty()
         || job.get().status() != 200
         || output.isEmpty()
@@ -311,7 +312,7 @@ public final class Chaos {
     recoveries("home up throughout", verdict, true);
     recoveries("home temporarily down", verdict, false);
     late(verdict);
-    for (Judge.Promise promise : Judge.Promise.values()) {
+    for (HistoryChecker.Promise promise : HistoryChecker.Promise.values()) {
       long count = broken.stream().filter(each -> each.promise() == promise).count();
       System.out.printf(
           "%-16s %d%n", promise.name().toLowerCase(Locale.ROOT).replace('_', ' '), count);
@@ -324,7 +325,7 @@ public final class Chaos {
     List<Double> sorted =
         verdict.recoveries().stream()
             .filter(each -> each.homeThere() == homeThere)
-            .map(Judge.Recovery::seconds)
+            .map(HistoryChecker.Recovery::seconds)
             .sorted()
             .toList();
     System.out.printf(
@@ -337,7 +338,7 @@ public final class Chaos {
         quantile(sorted, 1));
     verdict.recoveries().stream()
         .filter(each -> !homeThere && !each.homeThere())
-        .max(Comparator.comparingDouble(Judge.Recovery::seconds))
+        .max(Comparator.comparingDouble(HistoryChecker.Recovery::seconds))
         .ifPresent(each -> name("the longest", each));
   }
 
@@ -356,7 +357,7 @@ public final class Chaos {
         .forEach(each -> name(String.format(Locale.ROOT, "more than %.0f s", most), each));
   }
 
-  private static void name(String why, Judge.Recovery late) {
+  private static void name(String why, HistoryChecker.Recovery late) {
     System.out.printf(
         Locale.ROOT, "  %s: %s, from %.1f to %.1f%n", why, late.id(), late.from(), late.to());
   }

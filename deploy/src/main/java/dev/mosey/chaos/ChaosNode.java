@@ -46,8 +46,8 @@ final class ChaosNode {
   }
 
   /** What can be spoilt of it. */
-  Damage damage() {
-    return new Damage(data);
+  FileCorruptor damage() {
+    return new FileCorruptor(data);
   }
 
   /** Starts it; does not wait until it is up. */

@@ -1,6 +1,6 @@
 package dev.mosey.chaos;
 
-import dev.mosey.chaos.Plan.Needs;
+import dev.mosey.chaos.FaultPlan.Needs;
 import dev.mosey.machines.SeparateMachines;
 import dev.mosey.protocol.image.Trees;
 import dev.mosey.tools.service.Ports;
@@ -25,9 +25,9 @@ final class ChaosTestbed implements AutoCloseable {
   private static final int HTTP_PORT = 7521;
 
   private final Path directory;
-  private final Networks networks;
-  private final Disks disks;
-  private final Database database;
+  private final NodeNetworks networks;
+  private final NodeDisks disks;
+  private final ChaosDatabase database;
   private final SeparateMachines machines;
   private final Path machineDisks;
   private final boolean hasMachines;
@@ -43,9 +43,9 @@ final class ChaosTestbed implements AutoCloseable {
 
   private ChaosTestbed(
       Path directory,
-      Networks networks,
-      Disks disks,
-      Database database,
+      NodeNetworks networks,
+      NodeDisks disks,
+      ChaosDatabase database,
       Path distribution,
       List<String> nodes)
       throws IOException, InterruptedException {
@@ -67,10 +67,10 @@ final class ChaosTestbed implements AutoCloseable {
    */
   static ChaosTestbed of(Path directory, Path distribution, List<String> nodes, boolean shared)
       throws IOException, InterruptedException {
-    Networks networks = Networks.arePossible() ? new Networks(nodes) : null;
-    Disks disks = Disks.arePossible(directory) ? new Disks(directory, nodes) : null;
+    NodeNetworks networks = NodeNetworks.arePossible() ? new NodeNetworks(nodes) : null;
+    NodeDisks disks = NodeDisks.arePossible(directory) ? new NodeDisks(directory, nodes) : null;
     String here = networks == null ? LOOPBACK : networks.own();
-    Database database = shared ? new Database(directory.resolve("postgres"), here) : null;
+    ChaosDatabase database = shared ? new ChaosDatabase(directory.resolve("postgres"), here) : null;
     ChaosTestbed ground =
         new ChaosTestbed(directory, networks, disks, database, distribution, nodes);
     List<Integer> ports = networks == null ? freePorts(2 * nodes.size()) : List.of();
@@ -146,15 +146,15 @@ final class ChaosTestbed implements AutoCloseable {
   }
 
   /** Null where the books are on the nodes' disks. */
-  Database database() {
+  ChaosDatabase database() {
     return database;
   }
 
-  Networks networks() {
+  NodeNetworks networks() {
     return networks;
   }
 
-  Disks disks() {
+  NodeDisks disks() {
     return disks;
   }
 

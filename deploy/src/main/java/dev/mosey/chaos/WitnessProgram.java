@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * {@link Witness#SCRIPT} as a program; the same arguments. Where it runs, it says so with its first
- * step there.
+ * {@link WitnessLog#SCRIPT} as a program; the same arguments. Where it runs, it says so with its
+ * first step there.
  */
 public final class WitnessProgram implements Program<WitnessProgram.State> {
   private int saidBy;

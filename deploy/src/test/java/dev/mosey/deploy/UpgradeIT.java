@@ -3,7 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class UpgradeIT {
     Path before = mosey.folder().resolve("before");
     Path now = mosey.root().resolve("deploy/target/mosey");
     String build = mosey.root().resolve("deploy/src/build/previous-version").toString();
-    String library = ClassPlace.of(picocli.CommandLine.class).toString();
+    String library = ClassLocation.of(picocli.CommandLine.class).toString();
     mosey.run(Duration.ofMinutes(3), build, BEFORE, "" + now, "" + before, library).ok();
     Files.createSymbolicLink(version, before.resolve("mosey"));
     mosey.environment().put("MOSEY_MOSD", version.resolve("bin/mosd").toString());

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.Said;
-import dev.mosey.tools.service.Nodes;
+import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ class WrongInputIT {
       seen.add(Files.readString(keys.resolve("token")));
       seen.add(Files.readString(keys.resolve("cluster.pem")));
       Path state = Path.of(mosey.environment().get("XDG_STATE_HOME"));
-      seen.add(Files.readString(Nodes.file(state.resolve("mosey"))));
+      seen.add(Files.readString(LocalNodeSettings.file(state.resolve("mosey"))));
       seen.add("mosd.conf " + Files.exists(keys.resolve("mosd.conf")));
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);

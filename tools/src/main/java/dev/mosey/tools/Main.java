@@ -45,12 +45,12 @@ public final class Main {
       err.flush();
       System.exit(Failure.USAGE);
     }
-    Map<String, String> environment = Surroundings.ofThisProcess();
+    Map<String, String> environment = CallerEnvironment.ofThisProcess();
     Path physical = Path.of("").toAbsolutePath();
     Caller caller =
         new Caller(
             environment,
-            Surroundings.directory(ProcessHandle.current().pid(), physical, environment),
+            CallerEnvironment.directory(ProcessHandle.current().pid(), physical, environment),
             System.in,
             out,
             err,
@@ -59,7 +59,7 @@ public final class Main {
     List<String> words = Arrays.asList(arguments).subList(1, arguments.length);
     int status;
     try {
-      status = run(arguments[0], TypedWords.ofThisProcess(words), caller);
+      status = run(arguments[0], RawArguments.ofThisProcess(words), caller);
     } catch (Failure notText) {
       status = report(arguments[0], words, caller, notText);
       out.flush();
@@ -79,7 +79,7 @@ public final class Main {
   /** Runs one tool for a caller, whose streams are flushed at the end; returns the exit status. */
   public static int run(String name, List<String> words, Caller caller) {
     try {
-      Command<Run> tool = Tools.find(name);
+      Command<CommandContext> tool = Tools.find(name);
       if (tool == null) {
         String near = Nearest.to(name, Tools.names());
         throw Failure.usage(
@@ -114,13 +114,13 @@ public final class Main {
     }
   }
 
-  private static int run(Parsed<Run> parsed, Caller caller) {
+  private static int run(Parsed<CommandContext> parsed, Caller caller) {
     String asked = Help.asked(parsed, caller.columns());
     if (asked != null) {
       caller.out().print(asked);
       return 0;
     }
-    try (Run run = new Run(parsed, caller)) {
+    try (CommandContext run = new CommandContext(parsed, caller)) {
       return parsed.command().action().applyAsInt(run);
     }
   }

@@ -65,7 +65,7 @@ public interface Signals {
 
   /** Those of this very process. */
   static Signals ofThisProcess() {
-    return new OwnSignals();
+    return new JvmSignals();
   }
 
   /**

@@ -60,7 +60,7 @@ public final class Tools {
   }
 
   /** A tool by any of its names, or null. Only its own model is built: the others cost time. */
-  public static Command<Run> find(String name) {
+  public static Command<CommandContext> find(String name) {
     return switch (name) {
       case "mosq" -> Mosq.command();
       case "mosixd" -> Mosixd.command();

@@ -48,10 +48,10 @@ class CallerTest {
     Path physical = folder.resolve("disk/ann");
     Process there = new ProcessBuilder("cat").directory(physical.toFile()).start();
     for (String wrong : List.of("", "disk", folder + "/home", folder + "/home/../home/ann")) {
-      assertThat(Surroundings.directory(there.pid(), physical, Map.of("PWD", wrong)))
+      assertThat(CallerEnvironment.directory(there.pid(), physical, Map.of("PWD", wrong)))
           .isEqualTo(physical);
     }
-    assertThat(Surroundings.directory(there.pid(), physical, Map.of("PWD", link.toString())))
+    assertThat(CallerEnvironment.directory(there.pid(), physical, Map.of("PWD", link.toString())))
         .isEqualTo(link);
     there.destroy();
   }

@@ -19,17 +19,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OptionModelTest {
   @TempDir Path directory;
 
-  private static List<Command<Run>> commands() {
-    List<Command<Run>> all = new ArrayList<>();
+  private static List<Command<CommandContext>> commands() {
+    List<Command<CommandContext>> all = new ArrayList<>();
     for (String name : Tools.names()) {
-      Command<Run> tool = Tools.find(name);
+      Command<CommandContext> tool = Tools.find(name);
       all.add(tool);
       all.addAll(tool.verbs());
     }
     return all;
   }
 
-  private static Command<Run> verb(String tool, String verb) {
+  private static Command<CommandContext> verb(String tool, String verb) {
     return Tools.find(tool).verbs().stream().filter(v -> v.isCalled(verb)).findFirst().get();
   }
 
@@ -115,7 +115,7 @@ class OptionModelTest {
 
   @Test
   void everythingThatCanBeTypedIsExplained() {
-    for (Command<Run> command : commands()) {
+    for (Command<CommandContext> command : commands()) {
       assertThat(command.summary()).as(command.name()).isNotBlank().doesNotEndWith(".");
       assertThat(command.examples()).as("examples of %s", command.name()).isNotEmpty();
       Set<String> names = new HashSet<>();
@@ -135,7 +135,7 @@ class OptionModelTest {
   @Test
   void helpShowsUsageOptionsExitsAndExamples() {
     Typist typist = new Typist(directory);
-    for (Command<Run> command : commands()) {
+    for (Command<CommandContext> command : commands()) {
       boolean tool = Tools.names().contains(command.name());
       List<String> words = new ArrayList<>();
       for (String name : Tools.names()) {
@@ -162,7 +162,7 @@ class OptionModelTest {
 
   @Test
   void optionsMayStandBeforeAndAfterTheVerbAndBeWrittenInFiveWays() {
-    Command<Run> mosq = Tools.find("mosq");
+    Command<CommandContext> mosq = Tools.find("mosq");
     for (String line :
         List.of(
             "submit -p7 x",
@@ -170,7 +170,7 @@ class OptionModelTest {
             "submit --priority=7 x",
             "submit --priority 7 x",
             "--json submit -p7 -- x")) {
-      Parsed<Run> parsed = Parser.parse(mosq, List.of(line.split(" ")));
+      Parsed<CommandContext> parsed = Parser.parse(mosq, List.of(line.split(" ")));
       Option priority =
           parsed.command().options().stream()
               .filter(option -> option.name().equals("--priority"))
@@ -183,7 +183,7 @@ class OptionModelTest {
 
   @Test
   void whatFollowsTheCommandBelongsToIt() {
-    Parsed<Run> parsed =
+    Parsed<CommandContext> parsed =
         Parser.parse(Tools.find("mosq"), List.of("submit", "tar", "-J", "--help", "--", "-p", "x"));
     assertThat(parsed.operands()).containsExactly("tar", "-J", "--help", "--", "-p", "x");
     assertThat(parsed.values()).isEmpty();
@@ -191,7 +191,7 @@ class OptionModelTest {
 
   @Test
   void switchesShareAWord() {
-    Parsed<Run> parsed = Parser.parse(Tools.find("bestnode"), List.of("-wvm2G"));
+    Parsed<CommandContext> parsed = Parser.parse(Tools.find("bestnode"), List.of("-wvm2G"));
     assertThat(parsed.values()).hasSize(3);
   }
 }

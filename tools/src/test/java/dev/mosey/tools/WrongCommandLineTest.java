@@ -35,7 +35,7 @@ class WrongCommandLineTest {
     return Tools.names().stream()
         .flatMap(
             name -> {
-              Command<Run> tool = Tools.find(name);
+              Command<CommandContext> tool = Tools.find(name);
               return Stream.concat(
                   Stream.of(Arguments.of(name, tool)),
                   tool.verbs().stream().map(verb -> Arguments.of(name + " " + verb.name(), verb)));
@@ -66,7 +66,8 @@ class WrongCommandLineTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("commands")
-  void aWrongFlagAMissingWordAndAStrayWordAreWrongUsage(String line, Command<Run> command) {
+  void aWrongFlagAMissingWordAndAStrayWordAreWrongUsage(
+      String line, Command<CommandContext> command) {
     isWrongUsage(line + " --no-such-flag");
     int least = command.operands().stream().mapToInt(Operand::least).sum();
     if (least > 0) {
@@ -80,7 +81,7 @@ class WrongCommandLineTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("commands")
-  void anOptionWithoutItsValueIsWrongUsage(String line, Command<Run> command) {
+  void anOptionWithoutItsValueIsWrongUsage(String line, Command<CommandContext> command) {
     command.options().stream()
         .filter(option -> !option.isFlag() && !option.isValueOptional())
         .forEach(option -> isWrongUsage(line + " " + option.names().getLast()));

@@ -66,9 +66,9 @@ class WrongInputTest extends ToolTestBase {
       lines = new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
     }
     for (String name : Tools.names()) {
-      Command<Run> tool = Tools.find(name);
+      Command<CommandContext> tool = Tools.find(name);
       assertThat(lines).as(name).anyMatch(line -> (line + " ").startsWith(name + " "));
-      for (Command<Run> verb : tool.verbs()) {
+      for (Command<CommandContext> verb : tool.verbs()) {
         String typed = name + " " + verb.name() + " ";
         assertThat(lines).as(typed).anyMatch(line -> line.startsWith(typed));
       }

@@ -7,10 +7,10 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.sim.cli.FigureTable;
+import dev.mosey.sim.cli.TextTable;
 import dev.mosey.sim.cluster.Comparison;
-import dev.mosey.sim.cluster.Outcome;
 import dev.mosey.sim.cluster.Simulation;
+import dev.mosey.sim.cluster.SimulationResult;
 import dev.mosey.sim.cluster.Workloads;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -39,15 +39,16 @@ final class CompareCommand {
 
   private CompareCommand() {}
 
-  static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("compare", "Compare policies across workloads and seeds")
+  static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named(
+            "compare", "Compare policies across workloads and seeds")
         .operands(Operand.any("WORKLOAD", WORKLOADS, "The workloads to simulate (default: all)."))
         .options(SOME, RunCommand.NODES, TASKS, SEEDS, RunCommand.TUNES, CHECK)
         .does(CompareCommand::run);
   }
 
-  private static int run(SimulatorCall call) {
-    Parsed<SimulatorCall> in = call.in();
+  private static int run(SimulatorInvocation call) {
+    Parsed<SimulatorInvocation> in = call.in();
     int nodes = (int) in.number(RunCommand.NODES, 16, 2, 100_000);
     int tasks = (int) in.number(TASKS, 500, 1, 10_000_000);
     int seeds = (int) in.number(SEEDS, 30, 1, 100_000);
@@ -120,9 +121,9 @@ final class CompareCommand {
     return worse.isEmpty() ? 0 : Mosim.BROKEN;
   }
 
-  private static FigureTable table(List<Comparison> comparisons) {
-    FigureTable table =
-        new FigureTable(
+  private static TextTable table(List<Comparison> comparisons) {
+    TextTable table =
+        new TextTable(
             "workload/policy",
             "slowdown",
             "95%",
@@ -141,11 +142,11 @@ final class CompareCommand {
             "+-" + comparison.slowdown(policy).halfWidthText(),
             against(comparison, policy, "oracle"),
             against(comparison, policy, comparison.bestBaseline()),
-            mean(comparison, policy, Outcome::p95Slowdown),
-            mean(comparison, policy, Outcome::makespanSeconds),
-            mean(comparison, policy, Outcome::movesPerTask),
-            100 * mean(comparison, policy, Outcome::cameBack),
-            100 * mean(comparison, policy, Outcome::cameBackSoon));
+            mean(comparison, policy, SimulationResult::p95Slowdown),
+            mean(comparison, policy, SimulationResult::makespanSeconds),
+            mean(comparison, policy, SimulationResult::movesPerTask),
+            100 * mean(comparison, policy, SimulationResult::cameBack),
+            100 * mean(comparison, policy, SimulationResult::cameBackSoon));
       }
     }
     return table;
@@ -172,7 +173,7 @@ final class CompareCommand {
   }
 
   private static double mean(
-      Comparison comparison, String policy, ToDoubleFunction<Outcome> figure) {
+      Comparison comparison, String policy, ToDoubleFunction<SimulationResult> figure) {
     return comparison.outcomes().get(policy).stream().mapToDouble(figure).average().orElse(0);
   }
 }

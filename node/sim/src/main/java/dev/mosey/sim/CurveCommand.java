@@ -6,12 +6,12 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.sim.cli.FigureTable;
+import dev.mosey.sim.cli.TextTable;
 import dev.mosey.sim.cluster.Comparison;
-import dev.mosey.sim.cluster.CurvePicture;
+import dev.mosey.sim.cluster.CurveChart;
 import dev.mosey.sim.cluster.Estimate;
-import dev.mosey.sim.cluster.Outcome;
 import dev.mosey.sim.cluster.Simulation;
+import dev.mosey.sim.cluster.SimulationResult;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,8 +37,8 @@ final class CurveCommand {
 
   private CurveCommand() {}
 
-  static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("curve", "Measure the effect of one tuning parameter")
+  static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named("curve", "Measure the effect of one tuning parameter")
         .details(
             "Reports makespan, slowdown and migrations per task for each value of the parameter.")
         .operands(
@@ -67,8 +67,8 @@ final class CurveCommand {
       Estimate movesPerTask,
       Estimate cameBackPart) {}
 
-  private static int run(SimulatorCall call) {
-    Parsed<SimulatorCall> in = call.in();
+  private static int run(SimulatorInvocation call) {
+    Parsed<SimulatorInvocation> in = call.in();
     int nodes = (int) in.number(RunCommand.NODES, 16, 2, 100_000);
     int tasks = (int) in.number(CompareCommand.TASKS, 500, 1, 10_000_000);
     int seeds = (int) in.number(SEEDS, 10, 1, 100_000);
@@ -88,7 +88,7 @@ final class CurveCommand {
     List<Point> points = new ArrayList<>();
     for (String workload : workloads) {
       for (int i = 0; i < values.size(); i++) {
-        List<Outcome> outcomes =
+        List<SimulationResult> outcomes =
             Comparison.of(workload, List.of(policy), nodes, tasks, seeds, sets.get(i))
                 .outcomes()
                 .get(policy);
@@ -115,23 +115,24 @@ final class CurveCommand {
     return 0;
   }
 
-  private static Point point(String workload, String value, List<Outcome> outcomes) {
+  private static Point point(String workload, String value, List<SimulationResult> outcomes) {
     return new Point(
         workload,
         value,
-        estimate(outcomes, Outcome::makespanSeconds),
-        estimate(outcomes, Outcome::meanSlowdown),
-        estimate(outcomes, Outcome::movesPerTask),
-        estimate(outcomes, Outcome::cameBackSoon));
+        estimate(outcomes, SimulationResult::makespanSeconds),
+        estimate(outcomes, SimulationResult::meanSlowdown),
+        estimate(outcomes, SimulationResult::movesPerTask),
+        estimate(outcomes, SimulationResult::cameBackSoon));
   }
 
-  private static Estimate estimate(List<Outcome> outcomes, ToDoubleFunction<Outcome> figure) {
+  private static Estimate estimate(
+      List<SimulationResult> outcomes, ToDoubleFunction<SimulationResult> figure) {
     return Estimate.of(outcomes.stream().map(figure::applyAsDouble).toList());
   }
 
-  private static FigureTable table(String tune, List<Point> points) {
-    FigureTable table =
-        new FigureTable(
+  private static TextTable table(String tune, List<Point> points) {
+    TextTable table =
+        new TextTable(
             "workload",
             tune,
             "makespan s",
@@ -156,21 +157,21 @@ final class CurveCommand {
     return table;
   }
 
-  private static CurvePicture picture(
+  private static CurveChart picture(
       String tune, String policy, List<String> workloads, List<String> values, List<Point> points) {
-    CurvePicture picture = new CurvePicture(tune + " under " + policy, values);
+    CurveChart picture = new CurveChart(tune + " under " + policy, values);
     picture.add("makespan (s)", lines(workloads, points, Point::makespanSeconds));
     picture.add("mean slowdown", lines(workloads, points, Point::slowdown));
     picture.add("migrations per task", lines(workloads, points, Point::movesPerTask));
     return picture;
   }
 
-  private static List<CurvePicture.Line> lines(
+  private static List<CurveChart.Line> lines(
       List<String> workloads, List<Point> points, Function<Point, Estimate> figure) {
     return workloads.stream()
         .map(
             workload ->
-                new CurvePicture.Line(
+                new CurveChart.Line(
                     workload,
                     points.stream()
                         .filter(point -> point.workload().equals(workload))

@@ -39,8 +39,9 @@ public final class Mosim {
   private Mosim() {}
 
   /** The model, from which help, manual page and completions come too. */
-  public static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("mosim", "Simulate the load balancer of a Mosey cluster")
+  public static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named(
+            "mosim", "Simulate the load balancer of a Mosey cluster")
         .details(
             "Runs the same balancing and gossip code as a real node in virtual time, against a"
                 + " model of programs, machines, the network and faults.",
@@ -90,13 +91,13 @@ public final class Mosim {
     ProgramFault fault;
     int status;
     try {
-      Parsed<SimulatorCall> in = Parser.parse(command(), words);
+      Parsed<SimulatorInvocation> in = Parser.parse(command(), words);
       String asked = Help.asked(in, WIDTH);
       if (asked != null) {
         out.print(asked);
         return 0;
       }
-      return in.command().action().applyAsInt(new SimulatorCall(in, json, out, err));
+      return in.command().action().applyAsInt(new SimulatorInvocation(in, json, out, err));
     } catch (Violation broken) {
       String message = "invariant violated " + broken.getMessage();
       String hint = "report this as a bug; include the command and the seed, which reproduce it";

@@ -24,8 +24,8 @@ final class PaperCommand {
 
   private PaperCommand() {}
 
-  static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("paper", "Reproduce a published experiment")
+  static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named("paper", "Reproduce a published experiment")
         .details(
             "opportunity-cost: runs heavy-tailed jobs on six heterogeneous machines under the four"
                 + " published strategies and Mosey's own policies, and shows the published results"
@@ -37,7 +37,7 @@ final class PaperCommand {
         .does(PaperCommand::run);
   }
 
-  private static int run(SimulatorCall call) {
+  private static int run(SimulatorInvocation call) {
     PAPERS.check("WHICH", call.in().operand());
     long seed = call.in().number(RunCommand.SEED, 1, 0, 1L << 62);
     if (call.in().operand().equals("gossip")) {

@@ -1,11 +1,11 @@
 package dev.mosey.sim;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.sim.cluster.Violation;
 import dev.mosey.sim.explore.Fleet;
-import dev.mosey.sim.explore.FleetShape;
+import dev.mosey.sim.explore.FleetConfig;
 import java.util.stream.LongStream;
 
 /** {@code mosim protocol}: leases, moves and recovery of whole clusters under faults. */
@@ -22,8 +22,8 @@ final class ProtocolCommand {
 
   private ProtocolCommand() {}
 
-  static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named(
+  static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named(
             "protocol", "Test leases, migration and recovery under faults")
         .details(
             "Simulates clusters whose machines crash, hang and lose their network connection, and"
@@ -43,19 +43,19 @@ final class ProtocolCommand {
   record Sum(
       int nodes, long firstSeed, long seeds, long events, long ended, long restarts, int broken) {}
 
-  private static int run(SimulatorCall call) {
+  private static int run(SimulatorInvocation call) {
     int nodes = (int) call.in().number(NODES, 8, 2, 10_000);
     long seeds = call.in().number(SEEDS, 1_000, 1, 1_000_000_000);
     long first = call.in().number(SEED, 1, 0, 1L << 62);
-    FleetShape shape =
-        new FleetShape(
+    FleetConfig shape =
+        new FleetConfig(
             nodes,
             Math.max(1, nodes * 3 / 8),
             2,
             nodes * 3 / 2,
             UPHEAVAL_MILLIS,
             FAULTS_PER_NODE,
-            Rules.SAFE);
+            SafetyRules.SAFE);
     Sum none = new Sum(nodes, first, seeds, 0, 0, 0, 0);
     Sum sum =
         LongStream.range(first, first + seeds)

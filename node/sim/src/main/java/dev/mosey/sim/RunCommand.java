@@ -8,10 +8,10 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.sim.cli.FigureTable;
-import dev.mosey.sim.cluster.Outcome;
+import dev.mosey.sim.cli.TextTable;
 import dev.mosey.sim.cluster.Scenario;
 import dev.mosey.sim.cluster.Simulation;
+import dev.mosey.sim.cluster.SimulationResult;
 import dev.mosey.sim.cluster.Traces;
 import dev.mosey.sim.cluster.Workloads;
 import java.io.IOException;
@@ -44,8 +44,9 @@ final class RunCommand {
 
   private RunCommand() {}
 
-  static Command<SimulatorCall> command() {
-    return Command.<SimulatorCall>named("run", "Simulate one workload under one or all policies")
+  static Command<SimulatorInvocation> command() {
+    return Command.<SimulatorInvocation>named(
+            "run", "Simulate one workload under one or all policies")
         .operands(
             Operand.maybe("WORKLOAD", WORKLOADS, "The workload to simulate (default: poisson)."))
         .options(POLICY, NODES, TASKS, SEED, TUNES, TRACE, SVG)
@@ -64,8 +65,8 @@ final class RunCommand {
     return names;
   }
 
-  private static int run(SimulatorCall call) {
-    Parsed<SimulatorCall> in = call.in();
+  private static int run(SimulatorInvocation call) {
+    Parsed<SimulatorInvocation> in = call.in();
     long seed = in.number(SEED, 1, 0, Long.MAX_VALUE);
     int nodes = (int) in.number(NODES, 16, 2, 100_000);
     int tasks = (int) in.number(TASKS, 1_000, 1, 10_000_000);
@@ -76,7 +77,7 @@ final class RunCommand {
       throw Failure.usage("--svg requires a single policy", "choose one with --policy");
     }
     Traces.Trace trace = trace(in, nodes);
-    List<Outcome> outcomes = new ArrayList<>();
+    List<SimulationResult> outcomes = new ArrayList<>();
     for (String name : policy.equals("all") ? Simulation.POLICIES : List.of(policy)) {
       Scenario scenario = trace == null ? scenario(in, nodes, tasks, seed) : trace.scenario();
       Simulation.Result result = Simulation.run(scenario, name, tunes, seed);
@@ -97,7 +98,7 @@ final class RunCommand {
     return 0;
   }
 
-  private static Traces.Trace trace(Parsed<SimulatorCall> in, int nodes) {
+  private static Traces.Trace trace(Parsed<SimulatorInvocation> in, int nodes) {
     String trace = in.text(TRACE);
     if (trace != null && !in.operands().isEmpty()) {
       throw Failure.usage("cannot use both --trace and a WORKLOAD argument", "omit one of them");
@@ -105,7 +106,8 @@ final class RunCommand {
     return trace == null ? null : Traces.read(Path.of(trace), nodes);
   }
 
-  private static Scenario scenario(Parsed<SimulatorCall> in, int nodes, int tasks, long seed) {
+  private static Scenario scenario(
+      Parsed<SimulatorInvocation> in, int nodes, int tasks, long seed) {
     String name = in.operands().isEmpty() ? "poisson" : in.operand();
     WORKLOADS.check("WORKLOAD", name);
     return Workloads.of(name, nodes, tasks, seed);
@@ -143,7 +145,7 @@ final class RunCommand {
     }
   }
 
-  private static String heading(Outcome outcome) {
+  private static String heading(SimulationResult outcome) {
     return outcome.workload()
         + ", "
         + outcome.nodes()
@@ -154,9 +156,9 @@ final class RunCommand {
         + "; slowdown = (finish - arrival) / CPU demand";
   }
 
-  private static FigureTable table(List<Outcome> outcomes) {
-    FigureTable table =
-        new FigureTable(
+  private static TextTable table(List<SimulationResult> outcomes) {
+    TextTable table =
+        new TextTable(
             "policy",
             "slowdown",
             "median",
@@ -169,7 +171,7 @@ final class RunCommand {
             "realised s",
             "age s",
             "max s");
-    for (Outcome one : outcomes) {
+    for (SimulationResult one : outcomes) {
       table.add(
           one.policy(),
           one.meanSlowdown(),

@@ -4,7 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
- * How a task's program ended. The node's {@code Verdict} decides whether that counts as success.
+ * How a task's program ended. The node's {@code ExitClassifier} decides whether that counts as
+ * success.
  *
  * @param code exit status from 0 to 255, or null if a signal killed the program
  * @param signal number of that signal, or null

@@ -37,7 +37,7 @@ record AddStep(Action action, boolean copies, String node) {
    *
    * @throws Failure when somebody must see to something there first
    */
-  static AddStep of(There there, Here here, Destination to) {
+  static AddStep of(RemoteMachine there, LocalMachine here, SshDestination to) {
     if (here.shared()) {
       refuseWhatCantServe(there, to);
     }
@@ -71,7 +71,7 @@ record AddStep(Action action, boolean copies, String node) {
   }
 
   /** Whoever has the key of a shared cluster can act as anybody: it goes to root alone. */
-  private static void refuseWhatCantServe(There there, Destination to) {
+  private static void refuseWhatCantServe(RemoteMachine there, SshDestination to) {
     if (!there.text("user").equals("0")) {
       throw Failure.refused(
           "a node of a shared cluster runs as root, but this account has no passwordless sudo",
@@ -84,14 +84,14 @@ record AddStep(Action action, boolean copies, String node) {
     }
   }
 
-  private static Optional<JsonValue> node(There there, String state) {
+  private static Optional<JsonValue> node(RemoteMachine there, String state) {
     List<JsonValue> nodes = there.nodes();
     return nodes.stream().filter(node -> node.text("state", "").equals(state)).findFirst();
   }
 
   /** Whether there is no Mosey that runs, or an older one than here. */
-  private static boolean lacks(There there, Installation here) {
-    Matcher version = VERSION.matcher(There.firstLine(there.text("version")));
+  private static boolean lacks(RemoteMachine there, Installation here) {
+    Matcher version = VERSION.matcher(RemoteMachine.firstLine(there.text("version")));
     boolean runs = there.text("version").contains(" of Mosey ");
     return !runs || here != null && version.find() && isOlder(version.group(), here.version());
   }
@@ -110,7 +110,7 @@ record AddStep(Action action, boolean copies, String node) {
     return false;
   }
 
-  private static void refuseWhatCantBeCopied(There there, Installation here) {
+  private static void refuseWhatCantBeCopied(RemoteMachine there, Installation here) {
     if (!there.text("package").isEmpty()) {
       throw Failure.refused(
           "the machine's Mosey package is older than the local version",
@@ -135,8 +135,8 @@ record AddStep(Action action, boolean copies, String node) {
     }
     if (!here.hasJava() && !there.text("java").isEmpty()) {
       throw Failure.refused(
-          "cannot run Mosey on that machine: " + There.firstLine(there.text("java")),
-          There.hint(there.text("java")));
+          "cannot run Mosey on that machine: " + RemoteMachine.firstLine(there.text("java")),
+          RemoteMachine.hint(there.text("java")));
     }
     long needed = here.megabytes() + SPARE_MB;
     if (there.megabytes("free_kb") < needed) {

@@ -49,7 +49,7 @@ final class SshLogin implements AutoCloseable {
   SshLogin(
       Path program,
       Map<String, String> environment,
-      Destination to,
+      SshDestination to,
       byte[] script,
       PrintStream terminal)
       throws IOException {
@@ -121,14 +121,14 @@ final class SshLogin implements AutoCloseable {
   }
 
   /** What the machine says of itself. */
-  There there() {
+  RemoteMachine there() {
     Map<String, String> facts = new HashMap<>();
     String line = next(TO_LOOK);
     while (line != null && !line.startsWith("end ")) {
       put(facts, line);
       line = next(TO_LOOK);
     }
-    return new There(line == null ? Map.of() : Map.copyOf(facts));
+    return new RemoteMachine(line == null ? Map.of() : Map.copyOf(facts));
   }
 
   private static void put(Map<String, String> facts, String line) {
@@ -158,7 +158,7 @@ final class SshLogin implements AutoCloseable {
   }
 
   /** What came of it: {@code answer} or {@code failed}; neither when the connection was lost. */
-  There answer(Duration most) {
+  RemoteMachine answer(Duration most) {
     try {
       in.close();
     } catch (IOException ended) {
@@ -170,7 +170,7 @@ final class SshLogin implements AutoCloseable {
       put(facts, line);
       line = facts.containsKey("answer") || facts.containsKey("failed") ? null : next(most);
     }
-    return new There(Map.copyOf(facts));
+    return new RemoteMachine(Map.copyOf(facts));
   }
 
   /** What ssh has said, and whoever it met; all of it once that has ended. */

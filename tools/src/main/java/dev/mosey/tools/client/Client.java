@@ -148,7 +148,7 @@ public final class Client implements AutoCloseable {
     try (Client asking = new Client(keys, List.of(asked), found, timeout)) {
       String answering = asking.ask(Request.get("/status")).json().text("node");
       JsonValue nodes = asking.ask(Request.get("/nodes?limit=" + NODES_MOST)).json();
-      List<Endpoint> others = OtherNodes.of(answering, nodes.get("items").items(), asked);
+      List<Endpoint> others = FallbackNodes.of(answering, nodes.get("items").items(), asked);
       if (others.stream().anyMatch(Endpoint::secure)) {
         asking.tls(); // fails where only the token is, with which they can't be asked
       }
@@ -172,20 +172,20 @@ public final class Client implements AutoCloseable {
    *
    * @throws Failure when none answers; an answer that is an error is returned
    */
-  public Answer ask(Request request) {
+  public Response ask(Request request) {
     return ask(request, endpoints.size());
   }
 
   /** Asks the first node and no other. */
-  public Answer askHere(Request request) {
+  public Response askHere(Request request) {
     return ask(request, 1);
   }
 
-  private Answer ask(Request request, int tries) {
+  private Response ask(Request request, int tries) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
-      Optional<Answer> answer = askEach(request, tries, failures);
+      Optional<Response> answer = askEach(request, tries, failures);
       if (answer.isPresent()) {
         return answer.get();
       }
@@ -193,7 +193,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private Optional<Answer> askEach(Request request, int tries, List<String> failures) {
+  private Optional<Response> askEach(Request request, int tries, List<String> failures) {
     for (int i = 0; i < tries; i++) {
       Endpoint endpoint = current();
       try {
@@ -248,11 +248,11 @@ public final class Client implements AutoCloseable {
    * Repeats what a busy node has refused, for as long as an answer may take. That the home of what
    * is asked about is away is an answer to a question: it may stay away.
    */
-  private Answer patiently(Request request) throws IOException {
+  private Response patiently(Request request) throws IOException {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     boolean isKnownAnew = false;
     while (true) {
-      Answer answer = exchange(current(), request);
+      Response answer = exchange(current(), request);
       if (found == Found.MACHINE && answer.status() == UNAUTHORISED && !isKnownAnew) {
         isKnownAnew = keys.anotherPass().isPresent(); // the cluster's key has been changed
         if (isKnownAnew) {
@@ -284,21 +284,21 @@ public final class Client implements AutoCloseable {
    * Submits. When the outcome is unknown it is repeated, and only to the same home: the request
    * carries a key by which that home knows it again.
    */
-  public Answer submit(Request request) {
+  public Response submit(Request request) {
     return submit(request, null);
   }
 
   /** From when a node has named a home on, the job is for that one alone, whoever passes it on. */
-  private Answer submit(Request request, String home) {
-    Answer answer = give(home == null ? request : request.withQuery("home=" + home), home);
+  private Response submit(Request request, String home) {
+    Response answer = give(home == null ? request : request.withQuery("home=" + home), home);
     return answer.status() == ELSEWHERE ? submit(request, answer.json().text("home")) : answer;
   }
 
-  private Answer give(Request request, String home) {
+  private Response give(Request request, String home) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (true) {
       List<String> failures = new ArrayList<>();
-      Optional<Answer> answer = giveToFirst(request, home, failures);
+      Optional<Response> answer = giveToFirst(request, home, failures);
       if (answer.isPresent()) {
         return answer.get();
       }
@@ -306,11 +306,11 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private Optional<Answer> giveToFirst(Request request, String home, List<String> failures) {
+  private Optional<Response> giveToFirst(Request request, String home, List<String> failures) {
     for (int i = 0; i < endpoints.size(); i++) {
       Endpoint endpoint = current();
       try {
-        Answer answer = patiently(request);
+        Response answer = patiently(request);
         if (home != null && answer.isAway()) {
           throw untold(request, home, null, "");
         }
@@ -325,7 +325,7 @@ public final class Client implements AutoCloseable {
     return Optional.empty();
   }
 
-  private Answer submitAgain(Request request, Endpoint first, String home) {
+  private Response submitAgain(Request request, Endpoint first, String home) {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
     while (nanoTime.getAsLong() < deadline) {
       for (Endpoint endpoint : endpoints) {
@@ -334,7 +334,7 @@ public final class Client implements AutoCloseable {
           continue;
         }
         try {
-          Answer answer =
+          Response answer =
               exchange(endpoint, asIs ? request : request.withQuery("home=" + first.node()));
           if (answer.status() < 500) {
             return answer;
@@ -383,7 +383,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private Answer exchange(Endpoint endpoint, Request request) throws IOException {
+  private Response exchange(Endpoint endpoint, Request request) throws IOException {
     IOException unknown = null;
     if (isKept(endpoint, request)) {
       try {
@@ -423,7 +423,7 @@ public final class Client implements AutoCloseable {
       return false;
     }
     if (connection == null) {
-      connection = KeptConnections.SHARED.take(endpoint, keys.token());
+      connection = ConnectionPool.SHARED.take(endpoint, keys.token());
     }
     return connection != null
         && connection.usable()
@@ -458,7 +458,7 @@ public final class Client implements AutoCloseable {
    * @param length of the body, which ends then
    * @throws IOException what reading the body threw, or that the node can't be reached
    */
-  public Answer upload(String path, InputStream body, long length) throws IOException {
+  public Response upload(String path, InputStream body, long length) throws IOException {
     Request request = Request.put(path, length).patient(UPLOAD_PATIENCE);
     try (HttpConnection own = open()) {
       return own.upload(request, keys.token(), timeout, body, length);
@@ -470,7 +470,7 @@ public final class Client implements AutoCloseable {
   }
 
   private HttpConnection connect(Endpoint endpoint) throws IOException {
-    if (found != Found.SAID && keys.token() != null && Listener.isSomebodyElses(endpoint.port())) {
+    if (found != Found.SAID && keys.token() != null && PortOwner.isSomebodyElses(endpoint.port())) {
       throw new Failure(
           Failure.UNREACHED,
           "unreached",
@@ -535,7 +535,7 @@ public final class Client implements AutoCloseable {
   @Override
   public void close() {
     if (connection != null) {
-      KeptConnections.SHARED.keep(connection, keys.token());
+      ConnectionPool.SHARED.keep(connection, keys.token());
       connection = null;
     }
   }

@@ -109,7 +109,7 @@ final class HttpConnection implements AutoCloseable {
    * @param timeout until the first byte and between any two
    * @throws IOException whether the request was obeyed is not known then
    */
-  Answer exchange(Request request, String token, Duration timeout) throws IOException {
+  Response exchange(Request request, String token, Duration timeout) throws IOException {
     usable = false;
     socket.setSoTimeout(Math.toIntExact(timeout.plus(request.patience()).toMillis()));
     out.write(head(request, token).getBytes(StandardCharsets.UTF_8));
@@ -121,7 +121,7 @@ final class HttpConnection implements AutoCloseable {
       out.write('}');
     }
     out.flush();
-    Answer answer;
+    Response answer;
     try {
       answer = read(request.method());
     } catch (NumberFormatException malformed) {
@@ -138,7 +138,7 @@ final class HttpConnection implements AutoCloseable {
    * @param length of the body, as the request's head says
    * @throws IOException also what reading the stream threw
    */
-  Answer upload(Request request, String token, Duration timeout, InputStream body, long length)
+  Response upload(Request request, String token, Duration timeout, InputStream body, long length)
       throws IOException {
     usable = false;
     socket.setSoTimeout(Math.toIntExact(timeout.plus(request.patience()).toMillis()));
@@ -179,7 +179,7 @@ final class HttpConnection implements AutoCloseable {
     int status = status(headers);
     boolean chunked = "chunked".equalsIgnoreCase(headers.get("transfer-encoding"));
     if (status != 200 || !chunked) {
-      throw new Answer(endpoint, status, headers, body(request.method(), status, headers))
+      throw new Response(endpoint, status, headers, body(request.method(), status, headers))
           .failure();
     }
     return new ChunkedInput(in, this);
@@ -217,10 +217,10 @@ final class HttpConnection implements AutoCloseable {
     return head.append("\r\n").toString();
   }
 
-  private Answer read(String method) throws IOException {
+  private Response read(String method) throws IOException {
     Map<String, String> headers = new HashMap<>();
     int status = status(headers);
-    return new Answer(endpoint, status, headers, body(method, status, headers));
+    return new Response(endpoint, status, headers, body(method, status, headers));
   }
 
   private int status(Map<String, String> headers) throws IOException {

@@ -61,7 +61,7 @@ public final class Pages {
       long fitting = read == 0 ? FIRST : Math.clamp(BYTES_MOST * read / bytes, 1, ROWS_MOST);
       String query =
           path + (path.indexOf('?') < 0 ? "?" : "&") + "limit=" + Math.min(fitting, most - read);
-      Answer answer =
+      Response answer =
           client.ask(Request.get(next == null ? query : query + "&after=" + encode(next)));
       JsonValue page = answer.json();
       reader.accept(page);

@@ -1,10 +1,10 @@
 package dev.mosey.tools.conf;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,10 +19,10 @@ import java.util.Map;
  * of its own ({@code libexec/configure}): the tools know nothing of a node's settings.
  */
 public final class Configuration {
-  private final Run run;
+  private final CommandContext run;
   private final JsonValue answer;
 
-  private Configuration(Run run, JsonValue answer) {
+  private Configuration(CommandContext run, JsonValue answer) {
     this.run = run;
     this.answer = answer;
   }
@@ -34,7 +34,7 @@ public final class Configuration {
    * @param keys what to look up
    * @throws Failure when there is a fault in it; all faults have been said then
    */
-  public static Configuration read(Run run, Path file, List<String> keys) {
+  public static Configuration read(CommandContext run, Path file, List<String> keys) {
     return ask(run, file, new JsonValue.Members().put("get", keys));
   }
 
@@ -46,13 +46,13 @@ public final class Configuration {
    * @throws Failure when there would be a fault in it; all faults have been said then, and nothing
    *     has changed
    */
-  public static Configuration change(Run run, Path file, Map<String, Object> values) {
+  public static Configuration change(CommandContext run, Path file, Map<String, Object> values) {
     JsonValue.Members set = new JsonValue.Members();
     values.forEach(set::put);
     return ask(run, file, new JsonValue.Members().put("set", set));
   }
 
-  private static Configuration ask(Run run, Path file, JsonValue.Members question) {
+  private static Configuration ask(CommandContext run, Path file, JsonValue.Members question) {
     if (file != null) {
       question.put("file", file.toString());
     }
@@ -70,12 +70,12 @@ public final class Configuration {
   }
 
   /** Ends the tool with all of these: a line each, or as one error in JSON. */
-  static void throwAll(Run run, List<Failure> faults) {
+  static void throwAll(CommandContext run, List<Failure> faults) {
     if (faults.isEmpty()) {
       return;
     }
     Failure last = faults.getLast();
-    if (run.mode() == Mode.JSON && faults.size() > 1) {
+    if (run.mode() == OutputFormat.JSON && faults.size() > 1) {
       String all = String.join("; ", faults.stream().map(Failure::getMessage).toList());
       throw new Failure(last.exit(), last.code(), all, last.hint());
     }
@@ -95,7 +95,7 @@ public final class Configuration {
     }
   }
 
-  private static JsonValue answer(Run run, String question) {
+  private static JsonValue answer(CommandContext run, String question) {
     ProcessBuilder builder = new ProcessBuilder(program(run).toString());
     builder.environment().clear();
     builder.environment().putAll(run.caller().environment());
@@ -120,7 +120,7 @@ public final class Configuration {
     }
   }
 
-  private static Path program(Run run) {
+  private static Path program(CommandContext run) {
     String named = run.caller().variable("MOSEY_CONFIGURE");
     String home = System.getProperty("mosey.home");
     Path found =

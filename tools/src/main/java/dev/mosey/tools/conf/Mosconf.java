@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -119,7 +119,7 @@ public final class Mosconf {
    */
   record Setting(String key, Option option, boolean list) {
     /** What was typed, as a value of the setting: {@code -} is no one at all. */
-    Object value(List<String> typed, Run run) {
+    Object value(List<String> typed, CommandContext run) {
       if (list) {
         List<String> all = new ArrayList<>();
         typed.forEach(
@@ -138,11 +138,11 @@ public final class Mosconf {
 
   private Mosconf() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     List<Option> options = new ArrayList<>();
     SETTINGS.forEach(setting -> options.add(setting.option()));
     options.addAll(List.of(SET, QUEUE, FREEZE, FILE));
-    return Run.command("mosconf", "Show or edit the configuration of your nodes")
+    return CommandContext.command("mosconf", "Show or edit the configuration of your nodes")
         .details(
             "On a terminal and without options, mosconf prompts for each setting and shows its"
                 + " current value. Press Enter to keep the value, or enter - to clear a list. With"
@@ -170,11 +170,11 @@ public final class Mosconf {
         .does(Mosconf::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     String named = run.in().text(FILE);
     Path file = named == null ? null : run.caller().file(named);
     List<String> keys = new ArrayList<>(SETTINGS.stream().map(Setting::key).toList());
-    Imported imported = new Imported();
+    ImportResult imported = new ImportResult();
     Map<String, Object> values = imported.values();
     if (run.in().has(QUEUE)) {
       imported.take(run, run.in().text(QUEUE), MosixFile::queue);
@@ -186,10 +186,10 @@ public final class Mosconf {
     Map<String, Object> typed = typed(run);
     values.putAll(typed);
     boolean any = !typed.isEmpty() || run.in().has(QUEUE) || run.in().has(FREEZE);
-    Configured result = new Configured(run, file, imported);
+    ConfigurationWriter result = new ConfigurationWriter(run, file, imported);
     if (!any && run.caller().terminal().in()) {
       Configuration before = Configuration.read(run, file, keys);
-      return new Dialogue(run, before, result).hold();
+      return new Prompter(run, before, result).hold();
     }
     if (!any) {
       return result.show(Configuration.read(run, file, keys));
@@ -200,7 +200,7 @@ public final class Mosconf {
     return result.write(values);
   }
 
-  private static Map<String, Object> typed(Run run) {
+  private static Map<String, Object> typed(CommandContext run) {
     Map<String, Object> values = new LinkedHashMap<>();
     for (Setting setting : SETTINGS) {
       if (run.in().has(setting.option())) {

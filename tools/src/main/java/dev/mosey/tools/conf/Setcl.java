@@ -5,11 +5,11 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.GivenFile;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.FileArgument;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -57,8 +57,8 @@ public final class Setcl {
 
   private Setcl() {}
 
-  public static Command<Run> command() {
-    return Run.command("setcl", "Show or configure partner clusters")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("setcl", "Show or configure partner clusters")
         .details(
             "A partner cluster is a named subset of the pool's nodes. Nodes that are not assigned"
                 + " to a cluster belong to the cluster 'main'. setcl sets the rules that our"
@@ -90,7 +90,7 @@ public final class Setcl {
         .does(Setcl::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     List<String> names = new ArrayList<>(run.in().operands());
     boolean off = run.in().has(OFF);
     off |= names.remove(MOSIX_OFF);
@@ -142,7 +142,7 @@ public final class Setcl {
     return typed;
   }
 
-  private static JsonValue.Members typed(Run run) {
+  private static JsonValue.Members typed(CommandContext run) {
     if (run.in().has(GO) && run.in().has(NO_GO) || run.in().has(COME) && run.in().has(NO_COME)) {
       throw Failure.usage("cannot combine --go with --no-go, or --come with --no-come", null);
     }
@@ -154,13 +154,13 @@ public final class Setcl {
         .put("may_come", wish(run, COME, NO_COME));
   }
 
-  private static Boolean wish(Run run, Option yes, Option no) {
+  private static Boolean wish(CommandContext run, Option yes, Option no) {
     return run.in().has(yes) ? Boolean.TRUE : run.in().has(no) ? Boolean.FALSE : null;
   }
 
   /** All files are read before anything is said. */
   private static int read(
-      Run run, List<String> names, List<String> files, JsonValue.Members typed) {
+      CommandContext run, List<String> names, List<String> files, JsonValue.Members typed) {
     if (!typed.all().isEmpty()) {
       throw Failure.usage(
           "cannot combine -f with other settings",
@@ -181,7 +181,7 @@ public final class Setcl {
             "file name '" + name + "' is not a valid cluster name",
             "run 'setcl NAME -f FILE' to choose a name");
       }
-      PartnerFile read = new PartnerFile(last).read(new GivenFile(run.caller(), file).lines());
+      PartnerFile read = new PartnerFile(last).read(new FileArgument(run.caller(), file).lines());
       faults.addAll(read.faults());
       wishes.put(name, read);
     }
@@ -195,22 +195,22 @@ public final class Setcl {
     return 0;
   }
 
-  private static JsonValue put(Run run, String name, JsonValue.Members wish) {
+  private static JsonValue put(CommandContext run, String name, JsonValue.Members wish) {
     return answer(run, Request.send("PUT", "/partners/" + name, wish));
   }
 
-  private static JsonValue answer(Run run, Request request) {
+  private static JsonValue answer(CommandContext run, Request request) {
     return run.client().ask(request).json();
   }
 
   /** Prints a page of clusters. */
-  public static void print(Run run, JsonValue page) {
-    if (run.mode() == Mode.JSON) {
+  public static void print(CommandContext run, JsonValue page) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(page);
       return;
     }
     List<JsonValue> all = page.get("items").items();
-    if (run.mode() == Mode.QUIET) {
+    if (run.mode() == OutputFormat.QUIET) {
       all.forEach(each -> run.out().println(each.text("name")));
       return;
     }

@@ -7,10 +7,10 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.GivenFile;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.FileArgument;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.service.Nodes;
+import dev.mosey.tools.service.LocalNodeSettings;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -43,8 +43,8 @@ public final class Setpe {
 
   private Setpe() {}
 
-  public static Command<Run> command() {
-    return Run.command("setpe", "Show or set the seeds used to join a cluster")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("setpe", "Show or set the seeds used to join a cluster")
         .details(
             "A seed is the address of a node that your nodes contact to join its cluster. setpe"
                 + " stores the list as mosd.seed in mosd.conf in the key directory, or in the file"
@@ -69,7 +69,7 @@ public final class Setpe {
         .does(Setpe::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     List<String> typed = run.in().operands();
     boolean off = run.in().has(OFF) || typed.contains(MOSIX_OFF);
     boolean writes = run.in().has(WRITE) || run.in().has(FILE);
@@ -100,9 +100,9 @@ public final class Setpe {
     return writes ? set(run, wanted(run, typed, port)) : show(run);
   }
 
-  private static List<String> wanted(Run run, List<String> typed, Long port) {
+  private static List<String> wanted(CommandContext run, List<String> typed, Long port) {
     Set<String> seeds = new LinkedHashSet<>();
-    typed.forEach(word -> seeds.add(Nodes.seed(word)));
+    typed.forEach(word -> seeds.add(LocalNodeSettings.seed(word)));
     String file = run.in().text(FILE);
     if (file != null) {
       SeedFile read =
@@ -110,7 +110,7 @@ public final class Setpe {
               file.equals("-") ? "stdin" : file,
               (int) (port == null ? PORT_USUAL : port),
               InetAddress::getByName);
-      read.read(new GivenFile(run.caller(), file).lines());
+      read.read(new FileArgument(run.caller(), file).lines());
       Configuration.throwAll(run, read.faults());
       read.notes().forEach(run::note);
       seeds.addAll(read.seeds());
@@ -123,13 +123,13 @@ public final class Setpe {
     return new ArrayList<>(seeds);
   }
 
-  private static int show(Run run) {
+  private static int show(CommandContext run) {
     Configuration read = Configuration.read(run, null, List.of(KEY));
     print(run, read, new JsonValue.Members());
     return 0;
   }
 
-  private static int set(Run run, List<String> seeds) {
+  private static int set(CommandContext run, List<String> seeds) {
     Configuration written = Configuration.change(run, null, Map.of(KEY, seeds));
     List<String> running = new ArrayList<>();
     run.keys().running().stream().filter(RunNote::alive).forEach(n -> running.add(n.name()));
@@ -141,7 +141,7 @@ public final class Setpe {
       run.note("run 'mosixd restart' to apply the new list to " + String.join(", ", running));
     }
     List<String> own = new ArrayList<>();
-    Nodes.of(run.caller()).all().stream()
+    LocalNodeSettings.of(run.caller()).all().stream()
         .filter(node -> !node.seeds().isEmpty())
         .forEach(node -> own.add(node.name()));
     if (!own.isEmpty() && run.mode().forPeople()) {
@@ -150,7 +150,7 @@ public final class Setpe {
     return 0;
   }
 
-  private static void print(Run run, Configuration read, JsonValue.Members more) {
+  private static void print(CommandContext run, Configuration read, JsonValue.Members more) {
     List<String> seeds = read.texts(KEY);
     switch (run.mode()) {
       case JSON -> {

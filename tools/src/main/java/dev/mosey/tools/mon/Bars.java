@@ -31,8 +31,8 @@ final class Bars {
    */
   static void draw(
       Screen.Writer line,
-      Display display,
-      ClusterAnswer cluster,
+      BarMetric display,
+      ClusterSnapshot cluster,
       JsonValue node,
       double scale,
       int columns) {
@@ -50,7 +50,7 @@ final class Bars {
     line.put(" ".repeat(length - both) + "] ").cell(bar.figure, figure, true, Style.PLAIN);
   }
 
-  private static int figureWidth(Display display) {
+  private static int figureWidth(BarMetric display) {
     return switch (display) {
       case BOTH, MEMORY, SWAP -> LONG_FIGURE;
       case ALL, LOAD, FROZEN, SLOTS, USABLE, SPEED -> FIGURE;
@@ -62,7 +62,7 @@ final class Bars {
     return Double.isFinite(share) ? Math.clamp(Math.round(share * length), 0, length) : 0;
   }
 
-  private static Bar of(Display display, ClusterAnswer cluster, JsonValue node, double scale) {
+  private static Bar of(BarMetric display, ClusterSnapshot cluster, JsonValue node, double scale) {
     double load = node.number("load");
     double frozen = cluster.frozen(node);
     return switch (display) {
@@ -122,7 +122,7 @@ final class Bars {
   }
 
   /** What fills the bars of a display: a round number that none of the nodes is above. */
-  static double scale(Display display, ClusterAnswer cluster, List<JsonValue> nodes) {
+  static double scale(BarMetric display, ClusterSnapshot cluster, List<JsonValue> nodes) {
     double most = 1;
     for (JsonValue node : nodes) {
       double value =

@@ -25,7 +25,7 @@ final class ClusterReader {
    *
    * @throws dev.mosey.protocol.option.Failure when no node answers, or it refuses
    */
-  static ClusterAnswer of(Client client) {
+  static ClusterSnapshot of(Client client) {
     JsonValue status = client.ask(Request.get("/status")).json();
     JsonValue nodes = Pages.all(client, "/nodes", Long.MAX_VALUE);
     JsonValue processes = Pages.all(client, "/processes", PROCESSES_MOST);
@@ -36,7 +36,7 @@ final class ClusterReader {
     notes.addAll(jobs.texts("notes"));
     more(notes, processes, PROCESSES_MOST, "processes");
     more(notes, jobs, JOBS_MOST, "pending jobs");
-    return new ClusterAnswer(
+    return new ClusterSnapshot(
             Instant.now(),
             status.text("node"),
             nodes.get("items").items(),

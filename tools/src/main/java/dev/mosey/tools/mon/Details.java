@@ -14,15 +14,20 @@ final class Details {
   /** The heads of a list, and a few of its rows. */
   private static final int LIST_LEAST = 4;
 
-  private static final List<Display> BARS =
+  private static final List<BarMetric> BARS =
       List.of(
-          Display.BOTH, Display.MEMORY, Display.SWAP, Display.SLOTS, Display.USABLE, Display.SPEED);
+          BarMetric.BOTH,
+          BarMetric.MEMORY,
+          BarMetric.SWAP,
+          BarMetric.SLOTS,
+          BarMetric.USABLE,
+          BarMetric.SPEED);
 
-  private final ClusterAnswer cluster;
+  private final ClusterSnapshot cluster;
   private final Instant now;
   private final int width;
 
-  Details(ClusterAnswer cluster, Instant now, int width) {
+  Details(ClusterSnapshot cluster, Instant now, int width) {
     this.cluster = cluster;
     this.now = now;
     this.width = width;
@@ -60,7 +65,7 @@ final class Details {
         field(
             "cores, slots",
             node.text("cores", "-") + " cores, " + node.text("slots", "-") + " slots"));
-    for (Display display : BARS) {
+    for (BarMetric display : BARS) {
       Screen.Writer line = new Screen.Writer(width).put("  ");
       line.cell(label(display), LABEL, false, Style.BOLD);
       double scale = Bars.scale(display, cluster, cluster.nodes());
@@ -96,7 +101,7 @@ final class Details {
     return chosen > 0 ? lines.subList(Math.max(0, lines.size() - room), lines.size()) : lines;
   }
 
-  private static String label(Display display) {
+  private static String label(BarMetric display) {
     return switch (display) {
       case ALL, LOAD, FROZEN, BOTH -> "load + frozen";
       case MEMORY -> "memory";

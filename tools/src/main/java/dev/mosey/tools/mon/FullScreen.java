@@ -3,11 +3,11 @@ package dev.mosey.tools.mon;
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.Caller;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.JobControl;
-import dev.mosey.tools.Run;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.mon.View.Action;
+import dev.mosey.tools.mon.ViewState.Action;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -55,7 +55,7 @@ final class FullScreen {
   private static final int COLUMNS = 80;
   private static final int ROWS = 24;
 
-  private final Run run;
+  private final CommandContext run;
   private final Terminal terminal;
   private final PrintStream out;
   private final Screen.Dress dress;
@@ -73,13 +73,13 @@ final class FullScreen {
   private volatile String asked;
 
   private boolean left;
-  private ClusterAnswer cluster = ClusterAnswer.UNKNOWN;
+  private ClusterSnapshot cluster = ClusterSnapshot.UNKNOWN;
   private String problem;
-  private View view;
+  private ViewState view;
   private Size size;
   private Screen painted;
 
-  private FullScreen(Run run, Terminal terminal, View first, double everySeconds) {
+  private FullScreen(CommandContext run, Terminal terminal, ViewState first, double everySeconds) {
     this.run = run;
     this.terminal = terminal;
     this.out = run.out();
@@ -95,7 +95,7 @@ final class FullScreen {
    *
    * @throws Failure when the terminal is none that a screen can be painted on
    */
-  static int show(Run run, View first, double everySeconds) {
+  static int show(CommandContext run, ViewState first, double everySeconds) {
     // Asks stty: no native code, so nothing that a JVM would have to be allowed. Its native signals
     // would be the system's default ones: SIGINT would end this at once and leave the terminal raw.
     try (Terminal terminal =
@@ -217,7 +217,7 @@ final class FullScreen {
   }
 
   private void paint() {
-    Screen screen = Drawing.screen(cluster, view, problem, Instant.now(), columns(), rows());
+    Screen screen = ScreenRenderer.screen(cluster, view, problem, Instant.now(), columns(), rows());
     write(screen.paint(painted, dress));
     painted = screen;
   }
@@ -304,7 +304,7 @@ final class FullScreen {
   private void act(Action action) {
     String said;
     try (Client own = client()) {
-      said = Acts.carryOut(own, action);
+      said = ActionRunner.carryOut(own, action);
     } catch (RuntimeException fault) {
       said = "internal error in mon: " + fault;
     }
@@ -332,10 +332,10 @@ final class FullScreen {
 
   private void ask() {
     ZoneRules zone = run.caller().zone();
-    Slowness slowness = new Slowness();
-    try (Sources sources = new Sources(this::impatient)) {
+    ResponseTimeTracker slowness = new ResponseTimeTracker();
+    try (NodeFailover sources = new NodeFailover(this::impatient)) {
       while (!ended) {
-        ClusterAnswer news = null;
+        ClusterSnapshot news = null;
         String failure = null;
         long begun = System.nanoTime();
         try {
@@ -346,7 +346,7 @@ final class FullScreen {
         } catch (RuntimeException fault) {
           failure = "internal error in mon: " + fault;
         }
-        ClusterAnswer seen = news;
+        ClusterSnapshot seen = news;
         String wrong = failure;
         String change = sources.change();
         events.add(() -> told(seen, wrong, change));
@@ -373,7 +373,7 @@ final class FullScreen {
         String whom = asked;
         if (whom != null) {
           try (Client own = Client.of(run.caller(), whom, run.keys())) {
-            Feed.follow(own, event -> events.add(() -> happened(event)));
+            EventFeed.follow(own, event -> events.add(() -> happened(event)));
           }
         }
       } while (!over.await(
@@ -384,14 +384,14 @@ final class FullScreen {
   }
 
   private void happened(JsonValue event) {
-    JsonValue move = Feed.move(event);
+    JsonValue move = EventFeed.move(event);
     if (move != null) {
       cluster = cluster.with(move, ClusterReader.MOVES_MOST);
     }
     askNow.offer(true);
   }
 
-  private void told(ClusterAnswer news, String failure, String change) {
+  private void told(ClusterSnapshot news, String failure, String change) {
     cluster = news == null ? cluster : news;
     problem = failure;
     if (change != null && view.prompt() == null) {

@@ -141,7 +141,7 @@ final class Lists {
       cell(head, column, column.head, Style.BOLD);
     }
     lines.add(head.done());
-    int first = Sections.first(items.size(), chosen, room - 1);
+    int first = ScreenLayout.first(items.size(), chosen, room - 1);
     for (int i = first; i < items.size() && i - first < room - 1; i++) {
       boolean here = i == chosen;
       Screen.Writer line = new Screen.Writer(width).put(here ? "> " : "  ", Style.BOLD);

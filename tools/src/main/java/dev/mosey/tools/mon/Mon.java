@@ -4,10 +4,10 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.Caller;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Units;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -28,13 +28,13 @@ public final class Mon {
   private static final Option SLOTS =
       Option.flag("-u, --utilisation", "Start with the utilisation view (slots in use).");
 
-  private static final Map<Option, Display> BEGINNINGS = new LinkedHashMap<>();
+  private static final Map<Option, BarMetric> BEGINNINGS = new LinkedHashMap<>();
 
   static {
-    BEGINNINGS.put(LOAD, Display.BOTH);
-    BEGINNINGS.put(MEMORY, Display.MEMORY);
-    BEGINNINGS.put(SPEED, Display.SPEED);
-    BEGINNINGS.put(SLOTS, Display.SLOTS);
+    BEGINNINGS.put(LOAD, BarMetric.BOTH);
+    BEGINNINGS.put(MEMORY, BarMetric.MEMORY);
+    BEGINNINGS.put(SPEED, BarMetric.SPEED);
+    BEGINNINGS.put(SLOTS, BarMetric.SLOTS);
   }
 
   private static final double EVERY_DEFAULT = 2;
@@ -44,8 +44,8 @@ public final class Mon {
 
   private Mon() {}
 
-  public static Command<Run> command() {
-    return Run.command("mon", "Monitor the cluster in a full-screen view")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("mon", "Monitor the cluster in a full-screen view")
         .alias("mosmon")
         .details(
             "Shows bars for the load, memory and slots of each node, followed by running processes,"
@@ -85,9 +85,9 @@ public final class Mon {
         .does(Mon::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     double every = every(run);
-    Display display = display(run);
+    BarMetric display = display(run);
     if (run.in().has(WEB)) {
       if (run.in().has(ONCE)) {
         throw Failure.usage(
@@ -95,11 +95,11 @@ public final class Mon {
       }
       return web(run);
     }
-    if (run.mode() == Mode.JSON) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(ClusterReader.of(run.client()).json());
       return 0;
     }
-    if (run.mode() == Mode.QUIET) {
+    if (run.mode() == OutputFormat.QUIET) {
       ClusterReader.of(run.client()).nodes().forEach(node -> run.out().println(node.text("name")));
       return 0;
     }
@@ -120,10 +120,10 @@ public final class Mon {
               + ") does not support the full-screen view",
           "run 'mon --once' to print a single snapshot");
     }
-    return FullScreen.show(run, View.first(display), every);
+    return FullScreen.show(run, ViewState.first(display), every);
   }
 
-  private static double every(Run run) {
+  private static double every(CommandContext run) {
     String typed = run.in().text(EVERY);
     double every = typed == null ? EVERY_DEFAULT : Units.seconds("--every", typed);
     if (every < EVERY_LEAST || every > EVERY_MOST) {
@@ -132,10 +132,10 @@ public final class Mon {
     return every;
   }
 
-  private static Display display(Run run) {
-    Display display = Display.ALL;
+  private static BarMetric display(CommandContext run) {
+    BarMetric display = BarMetric.ALL;
     Option given = null;
-    for (Map.Entry<Option, Display> each : BEGINNINGS.entrySet()) {
+    for (Map.Entry<Option, BarMetric> each : BEGINNINGS.entrySet()) {
       if (run.in().has(each.getKey())) {
         if (given != null) {
           throw Failure.usage(
@@ -149,11 +149,12 @@ public final class Mon {
     return display;
   }
 
-  private static int once(Run run, Display display) {
+  private static int once(CommandContext run, BarMetric display) {
     Caller caller = run.caller();
-    ClusterAnswer cluster = ClusterReader.of(run.client()).local(caller.zone());
+    ClusterSnapshot cluster = ClusterReader.of(run.client()).local(caller.zone());
     Screen screen =
-        Drawing.once(cluster, View.first(display), Instant.now(), caller.columns(), lines(caller));
+        ScreenRenderer.once(
+            cluster, ViewState.first(display), Instant.now(), caller.columns(), lines(caller));
     Screen.Dress dress = new Screen.Dress(caller.colours(), caller.utf8());
     for (Screen.Line line : screen.lines()) {
       // What is no terminal gets no reversed and bold text either.
@@ -171,10 +172,10 @@ public final class Mon {
     }
   }
 
-  private static int web(Run run) {
+  private static int web(CommandContext run) {
     run.client().ask(Request.get("/status")).orFail();
     String url = run.client().current() + "/#token=" + run.keys().lastingToken();
-    if (run.mode() == Mode.JSON) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(new JsonValue.Members().put("url", url));
     } else {
       run.out().println(url);

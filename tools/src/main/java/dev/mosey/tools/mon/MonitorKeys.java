@@ -1,8 +1,8 @@
 package dev.mosey.tools.mon;
 
-import dev.mosey.tools.mon.View.Action;
-import dev.mosey.tools.mon.View.Frame;
-import dev.mosey.tools.mon.View.Page;
+import dev.mosey.tools.mon.ViewState.Action;
+import dev.mosey.tools.mon.ViewState.Frame;
+import dev.mosey.tools.mon.ViewState.Page;
 import java.util.List;
 import java.util.Locale;
 
@@ -22,7 +22,7 @@ final class MonitorKeys {
    * @param action what to do, or null
    * @param quits whether to end
    */
-  record Step(View view, Action action, boolean quits) {}
+  record Step(ViewState view, Action action, boolean quits) {}
 
   /**
    * One key.
@@ -31,14 +31,14 @@ final class MonitorKeys {
    *     backspace ctrl-c}
    * @param height of the screen, for a page at a time
    */
-  static Step press(View view, String key, ClusterAnswer cluster, int height) {
+  static Step press(ViewState view, String key, ClusterSnapshot cluster, int height) {
     if (key.equals("ctrl-c")) {
       return new Step(view, null, true);
     }
     if (view.prompt() != null) {
       return answer(view, key, cluster);
     }
-    View quiet = view.saying(null);
+    ViewState quiet = view.saying(null);
     return switch (key) {
       case "q", "Q" -> new Step(quiet, null, true);
       case "enter", "right" -> stay(enter(quiet, cluster));
@@ -58,18 +58,18 @@ final class MonitorKeys {
     };
   }
 
-  private static Step stay(View view) {
+  private static Step stay(ViewState view) {
     return new Step(view, null, false);
   }
 
   /** First what was filtered away comes back. */
-  private static View escape(View view) {
+  private static ViewState escape(ViewState view) {
     return view.top().filter().isEmpty() ? view.back() : view.with(view.top().filtered(""));
   }
 
-  private static View look(View view, String key, int height) {
+  private static ViewState look(ViewState view, String key, int height) {
     Page page = view.top().page();
-    Look look = view.look();
+    ListOptions look = view.look();
     return switch (key) {
       case "/" ->
           page.isText()
@@ -78,7 +78,7 @@ final class MonitorKeys {
       case "g" ->
           page.isText() ? view.saying("this page has no rows to search") : view.with(Prompt.row());
       case "o", "O" ->
-          Order.of(page).isEmpty()
+          SortOrder.of(page).isEmpty()
               ? view.saying("this page cannot be sorted")
               : view.with(key.equals("o") ? look.nextOrder(page) : look.turned());
       case "d" -> view.with(look.withAway(!look.away()));
@@ -87,26 +87,27 @@ final class MonitorKeys {
     };
   }
 
-  private static View split(View view, int height) {
+  private static ViewState split(ViewState view, int height) {
     if (view.top().page() != Page.NODES) {
       return view.saying("only the node list can be split; press 1 to open it");
     }
-    Look more = view.look().split();
-    if (more == null || more.panels().size() > Drawing.panels(height)) {
+    ListOptions more = view.look().split();
+    if (more == null || more.panels().size() > ScreenRenderer.panels(height)) {
       return view.saying("cannot fit another panel; press e to close one");
     }
     return view.with(more);
   }
 
-  private static View elsewhere(View view, String key, ClusterAnswer cluster, int height) {
-    Display display = view.display().on(key);
+  private static ViewState elsewhere(
+      ViewState view, String key, ClusterSnapshot cluster, int height) {
+    BarMetric display = view.display().on(key);
     if (display != null) {
       return view.with(view.look().with(display));
     }
     Frame top = view.top();
     int page = Math.max(1, height - FRAME);
     if (top.page().isText()) {
-      int last = Math.max(0, Drawing.length(cluster, view) - Drawing.room(height));
+      int last = Math.max(0, ScreenRenderer.length(cluster, view) - ScreenRenderer.room(height));
       int at = Math.min(top.index(), last);
       return view.with(top.from(Math.clamp(moved(key, at, page, last), 0, last)));
     }
@@ -129,12 +130,12 @@ final class MonitorKeys {
   }
 
   /** The id of the chosen row, or null. */
-  private static String chosen(View view, ClusterAnswer cluster) {
+  private static String chosen(ViewState view, ClusterSnapshot cluster) {
     List<String> rows = view.rows(cluster);
     return rows.isEmpty() ? null : rows.get(view.top().at(rows));
   }
 
-  private static View enter(View view, ClusterAnswer cluster) {
+  private static ViewState enter(ViewState view, ClusterSnapshot cluster) {
     String chosen = chosen(view, cluster);
     if (chosen == null) {
       return view;
@@ -150,7 +151,7 @@ final class MonitorKeys {
     };
   }
 
-  private static View act(View view, String key, ClusterAnswer cluster) {
+  private static ViewState act(ViewState view, String key, ClusterSnapshot cluster) {
     boolean ofNode = "EBN".contains(key);
     String subject = ofNode ? node(view, cluster) : process(view, cluster);
     if (subject == null) {
@@ -169,7 +170,7 @@ final class MonitorKeys {
     };
   }
 
-  private static String node(View view, ClusterAnswer cluster) {
+  private static String node(ViewState view, ClusterSnapshot cluster) {
     return switch (view.top().page()) {
       case NODES -> chosen(view, cluster);
       case NODE -> view.top().subject();
@@ -177,7 +178,7 @@ final class MonitorKeys {
     };
   }
 
-  private static String process(View view, ClusterAnswer cluster) {
+  private static String process(ViewState view, ClusterSnapshot cluster) {
     return switch (view.top().page()) {
       case PROCESSES, NODE -> chosen(view, cluster);
       case PROCESS -> view.top().subject();
@@ -185,9 +186,9 @@ final class MonitorKeys {
     };
   }
 
-  private static Step answer(View view, String key, ClusterAnswer cluster) {
+  private static Step answer(ViewState view, String key, ClusterSnapshot cluster) {
     Prompt prompt = view.prompt();
-    View after = view.with((Prompt) null);
+    ViewState after = view.with((Prompt) null);
     return switch (prompt.asks()) {
       case CONSENT ->
           key.equals("y")
@@ -200,7 +201,7 @@ final class MonitorKeys {
     };
   }
 
-  private static View target(View view, String key) {
+  private static ViewState target(ViewState view, String key) {
     Prompt prompt = view.prompt();
     if (key.equals("enter") && !prompt.typed().isEmpty()) {
       Action action = prompt.action();
@@ -210,7 +211,7 @@ final class MonitorKeys {
     return taken ? view.with(typed(prompt, key)) : view;
   }
 
-  private static View filter(View view, View after, String key) {
+  private static ViewState filter(ViewState view, ViewState after, String key) {
     if (key.equals("enter")) {
       return after;
     }
@@ -221,7 +222,8 @@ final class MonitorKeys {
     return view.with(view.top().filtered(more.typed())).with(more);
   }
 
-  private static View row(View view, View after, String key, ClusterAnswer cluster) {
+  private static ViewState row(
+      ViewState view, ViewState after, String key, ClusterSnapshot cluster) {
     if (key.equals("enter") || key.equals("escape")) {
       return after;
     }

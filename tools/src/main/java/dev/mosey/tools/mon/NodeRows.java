@@ -17,14 +17,14 @@ final class NodeRows {
   /** From this width on there is room for three bars. */
   private static final int ROOMY = 110;
 
-  private final ClusterAnswer cluster;
-  private final Display display;
+  private final ClusterSnapshot cluster;
+  private final BarMetric display;
   private final Instant now;
   private final int width;
   private final int names;
   private final double scale;
 
-  NodeRows(ClusterAnswer cluster, Display display, Instant now, int width) {
+  NodeRows(ClusterSnapshot cluster, BarMetric display, Instant now, int width) {
     this.cluster = cluster;
     this.display = display;
     this.now = now;
@@ -53,7 +53,7 @@ final class NodeRows {
   /** How wide each bar is; one bar, unless all are shown. */
   private List<Integer> bars() {
     int room = Math.max(8, forBars());
-    if (display != Display.ALL) {
+    if (display != BarMetric.ALL) {
       return List.of(room);
     }
     return width >= ROOMY
@@ -67,7 +67,7 @@ final class NodeRows {
     line.cell("NODE", names, false, Style.BOLD).cell("STATE", STATE, false, Style.BOLD);
     List<Integer> bars = bars();
     List<String> heads =
-        display == Display.ALL
+        display == BarMetric.ALL
             ? List.of("LOAD", "MEMORY", "SLOTS")
             : List.of(display.name().equals("BOTH") ? "LOAD" : display.name());
     for (int i = 0; i < bars.size(); i++) {
@@ -84,7 +84,7 @@ final class NodeRows {
    */
   List<Screen.Line> rows(List<JsonValue> shown, int chosen, int room) {
     List<Screen.Line> lines = new ArrayList<>();
-    int first = Sections.first(shown.size(), chosen, room);
+    int first = ScreenLayout.first(shown.size(), chosen, room);
     for (int i = first; i < Math.min(shown.size(), first + room); i++) {
       lines.add(row(shown.get(i), i == chosen));
     }

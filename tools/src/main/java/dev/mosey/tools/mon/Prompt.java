@@ -1,6 +1,6 @@
 package dev.mosey.tools.mon;
 
-import dev.mosey.tools.mon.View.Action;
+import dev.mosey.tools.mon.ViewState.Action;
 
 /**
  * A question that waits for its answer.

@@ -3,7 +3,7 @@ package dev.mosey.tools.node;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
@@ -32,8 +32,8 @@ public final class Bestnode {
 
   private Bestnode() {}
 
-  public static Command<Run> command() {
-    return Run.command("bestnode", "Print the best node for a new process")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("bestnode", "Print the best node for a new process")
         .alias("mosbestnode")
         .options(MEMORY, CORES, WAIT, WHY, COUNT, GRID, AS_NUMBER)
         .exits(
@@ -45,7 +45,7 @@ public final class Bestnode {
         .does(Bestnode::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     StringBuilder query = new StringBuilder("/nodes/best?");
     if (run.in().has(MEMORY)) {
       double megabytes = Units.megabytes("-m", run.in().text(MEMORY));
@@ -74,7 +74,7 @@ public final class Bestnode {
     return 0;
   }
 
-  private static JsonValue ask(Run run, String path) {
+  private static JsonValue ask(CommandContext run, String path) {
     while (true) {
       JsonValue answer = run.client().ask(Request.get(path)).json();
       if (!run.in().has(WAIT) || !answer.get("nodes").items().isEmpty()) {
@@ -90,7 +90,7 @@ public final class Bestnode {
     }
   }
 
-  private static void print(Run run, List<JsonValue> nodes) {
+  private static void print(CommandContext run, List<JsonValue> nodes) {
     if (!run.in().has(WHY)) {
       nodes.forEach(node -> run.out().println(node.text("node")));
       return;

@@ -4,11 +4,11 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Table;
-import dev.mosey.tools.queue.Ids;
+import dev.mosey.tools.queue.JobIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +21,8 @@ public final class Features {
 
   private Features() {}
 
-  public static Command<Run> command() {
-    return Run.command("features", "Show the capabilities of each node")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("features", "Show the capabilities of each node")
         .details(
             "For each node, shows its roles, the kinds of programs it can run (KINDS), how it"
                 + " supervises them and enforces memory limits, its cgroup version, its job store,"
@@ -41,8 +41,8 @@ public final class Features {
         .does(Features::run);
   }
 
-  private static int run(Run run) {
-    List<String> wanted = run.in().operands().stream().map(Ids::node).toList();
+  private static int run(CommandContext run) {
+    List<String> wanted = run.in().operands().stream().map(JobIds::node).toList();
     JsonValue all = run.client().ask(Request.get("/features")).json();
     List<JsonValue> nodes = new ArrayList<>();
     for (String name : wanted) {
@@ -82,7 +82,7 @@ public final class Features {
         Failure.REFUSED, "not_found", "no such node: " + name, "run 'mosctl status' to list nodes");
   }
 
-  private static void table(Run run, JsonValue all) {
+  private static void table(CommandContext run, JsonValue all) {
     Table table =
         new Table()
             .column("NODE")
@@ -128,7 +128,7 @@ public final class Features {
     return words.isEmpty() ? "-" : String.join(" ", words);
   }
 
-  private static void whole(Run run, JsonValue node) {
+  private static void whole(CommandContext run, JsonValue node) {
     run.out().println(node.text("node", "-"));
     for (Map.Entry<String, JsonValue> each : node.members().entrySet()) {
       JsonValue value = each.getValue();

@@ -6,12 +6,12 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.protocol.text.Nearest;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
-import dev.mosey.tools.queue.Ids;
+import dev.mosey.tools.output.OutputFormat;
+import dev.mosey.tools.queue.JobIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,8 +27,8 @@ public final class Migrate {
 
   private Migrate() {}
 
-  public static Command<Run> command() {
-    return Run.command("migrate", "Migrate, freeze or checkpoint a running process")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("migrate", "Migrate, freeze or checkpoint a running process")
         .alias("mosmigrate")
         .details(
             "Waits for the result, and reports it along with how long the process was paused. A job"
@@ -54,7 +54,7 @@ public final class Migrate {
                 Values.nodeOr(WORDS),
                 "A node name, or one of home, out, freeze, continue, checkpoint, chkstop and"
                     + " chkexit."))
-        .options(Ids.BY_NAME, NO_WAIT)
+        .options(JobIds.BY_NAME, NO_WAIT)
         .exits(
             "0:success (with --no-wait: the request was accepted)",
             "1:request failed or was refused",
@@ -75,7 +75,7 @@ public final class Migrate {
       return typed;
     }
     try {
-      return Ids.node(typed);
+      return JobIds.node(typed);
     } catch (Failure malformed) {
       String near = Nearest.to(typed.toLowerCase(Locale.ROOT), WORDS);
       throw near == null
@@ -84,12 +84,12 @@ public final class Migrate {
     }
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     String target = target(run.in().operands().get(1));
-    if (!run.in().has(Ids.BY_NAME)) {
-      return move(run, Ids.one(run, run.in().operand()), target);
+    if (!run.in().has(JobIds.BY_NAME)) {
+      return move(run, JobIds.one(run, run.in().operand()), target);
     }
-    List<String> jobs = Ids.all(run, run.in().operand());
+    List<String> jobs = JobIds.all(run, run.in().operand());
     JsonValue page = Pages.all(run.client(), "/processes?mine=true", Long.MAX_VALUE);
     run.notes(page);
     List<JsonValue> moved = new ArrayList<>();
@@ -117,9 +117,9 @@ public final class Migrate {
     return run.several(moved, stayed);
   }
 
-  private static int move(Run run, String id, String target) {
+  private static int move(CommandContext run, String id, String target) {
     JsonValue result = ask(run, id, target);
-    if (run.mode() == Mode.JSON) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(result);
     } else if (run.mode().forPeople() && !hasMoved(run, result)) {
       throw stayed(id, result);
@@ -129,7 +129,7 @@ public final class Migrate {
     return hasMoved(run, result) ? 0 : Failure.REFUSED;
   }
 
-  private static JsonValue ask(Run run, String id, String target) {
+  private static JsonValue ask(CommandContext run, String id, String target) {
     boolean waits = !run.in().has(NO_WAIT);
     JsonValue body = new JsonValue.Members().put("target", target).put("wait", waits);
     return run.client()
@@ -137,7 +137,7 @@ public final class Migrate {
         .json();
   }
 
-  private static boolean hasMoved(Run run, JsonValue result) {
+  private static boolean hasMoved(CommandContext run, JsonValue result) {
     return run.in().has(NO_WAIT) || result.isTrue("moved");
   }
 
@@ -147,7 +147,7 @@ public final class Migrate {
         "run 'mosq why " + id + "' to see which nodes can accept the process");
   }
 
-  private static void say(Run run, String id, JsonValue result) {
+  private static void say(CommandContext run, String id, JsonValue result) {
     switch (run.mode()) {
       case JSON -> {}
       case QUIET -> run.out().println(id);

@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -28,8 +28,8 @@ public final class Mosctl {
 
   private Mosctl() {}
 
-  public static Command<Run> command() {
-    return Run.command("mosctl", "Show node status and administer nodes")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("mosctl", "Show node status and administer nodes")
         .details(
             "A job's home node is the node where it was submitted. A guest is a process that runs"
                 + " on a node other than its home.",
@@ -45,17 +45,17 @@ public final class Mosctl {
             "3:no node is reachable");
   }
 
-  private static List<Command<Run>> verbs() {
-    List<Command<Run>> verbs = new ArrayList<>();
+  private static List<Command<CommandContext>> verbs() {
+    List<Command<CommandContext>> verbs = new ArrayList<>();
     verbs.add(
-        Run.command("status", "Show node state, load, memory and task counts")
+        CommandContext.command("status", "Show node state, load, memory and task counts")
             .operands(Operand.any("NODE", Values.NODE, "Nodes to show (default: all)."))
             .examples("mosctl status", "mosctl status beta -o wide")
-            .does(NodeVerbs::status));
+            .does(NodeSubcommands::status));
     verbs.addAll(switches());
     verbs.addAll(books());
     verbs.add(
-        Run.command("forget", "Declare a lost node permanently dead")
+        CommandContext.command("forget", "Declare a lost node permanently dead")
             .details(
                 "Tasks that ran on the node restart elsewhere immediately, without waiting for"
                     + " their leases to expire. If the node is in fact still running, those tasks"
@@ -63,9 +63,9 @@ public final class Mosctl {
             .operands(Operand.some("NODE", Values.NODE, "Nodes to remove from the cluster."))
             .options(YES)
             .examples("mosctl forget gamma")
-            .does(NodeVerbs::forget));
+            .does(NodeSubcommands::forget));
     verbs.add(
-        Run.command("setspeed", "Set a node's relative CPU speed")
+        CommandContext.command("setspeed", "Set a node's relative CPU speed")
             .operands(
                 Operand.one(
                     "SPEED",
@@ -73,14 +73,14 @@ public final class Mosctl {
                     "Speed relative to the standard core, 0.01 to 100, e.g. 1.5."),
                 NODES)
             .examples("mosctl setspeed 1.5 beta")
-            .does(NodeVerbs::setSpeed));
+            .does(NodeSubcommands::setSpeed));
     verbs.addAll(questions());
     verbs.addAll(homes());
     verbs.addAll(partners());
     return verbs;
   }
 
-  private static List<Command<Run>> switches() {
+  private static List<Command<CommandContext>> switches() {
     return List.of(
         verb("stay", "Disable automatic migration off a node"),
         verb("nostay", "Re-enable automatic migration (undo stay)"),
@@ -120,9 +120,9 @@ public final class Mosctl {
             .examples("mosctl restart beta"));
   }
 
-  private static List<Command<Run>> books() {
+  private static List<Command<CommandContext>> books() {
     return List.of(
-        Run.command("backup", "Back up a running node's job data")
+        CommandContext.command("backup", "Back up a running node's job data")
             .details(
                 "Copies the node's job records, stored files (blobs) and job output. DIRECTORY is a"
                     + " path on that node's machine and must not exist yet. To restore the backup,"
@@ -134,8 +134,8 @@ public final class Mosctl {
                     Values.NODE,
                     "Node to back up (default: the node you are connected to)."))
             .examples("mosctl backup /backups/monday", "mosctl backup /backups/beta beta")
-            .does(NodeVerbs::backup),
-        Run.command("adopt", "Take over a lost node's jobs from its disk")
+            .does(NodeSubcommands::backup),
+        CommandContext.command("adopt", "Take over a lost node's jobs from its disk")
             .details(
                 "Attach the lost node's disk to the machine of NODE first. NODE then starts a"
                     + " second daemon under the lost node's name. That daemon manages the lost"
@@ -149,20 +149,20 @@ public final class Mosctl {
                     "The lost node's data directory, as a path on the machine of NODE."),
                 NODES)
             .examples("mosctl adopt /mnt/disk/mosey/alpha beta")
-            .does(NodeVerbs::adopt));
+            .does(NodeSubcommands::adopt));
   }
 
-  private static List<Command<Run>> homes() {
+  private static List<Command<CommandContext>> homes() {
     return List.of(
-        Run.command("bring", "Migrate a node's own jobs back to it")
+        CommandContext.command("bring", "Migrate a node's own jobs back to it")
             .details(
                 "Migrates back the running processes that were submitted on the node but run"
                     + " elsewhere, and waits for them. Lists any that cannot migrate (--move never)"
                     + " or do not fit on the node.")
             .operands(NODES)
             .examples("mosctl bring beta")
-            .does(HomeVerbs::bring),
-        Run.command("isolate", "Make a node run only its own jobs")
+            .does(HomeSubcommands::bring),
+        CommandContext.command("isolate", "Make a node run only its own jobs")
             .details(
                 "Migrates guests away and brings the node's own processes back. Until 'mosctl"
                     + " rejoin', the node accepts no guests, and jobs submitted on it, including"
@@ -171,9 +171,9 @@ public final class Mosctl {
                     + " CLUSTER --no-go --no-come'.")
             .operands(NODES)
             .examples("mosctl isolate beta")
-            .does(HomeVerbs::isolate),
+            .does(HomeSubcommands::isolate),
         verb("rejoin", "Let a node share work again (undo isolate)"),
-        Run.command("retire", "Shut down a node once its jobs have finished")
+        CommandContext.command("retire", "Shut down a node once its jobs have finished")
             .details(
                 "Drains the node, waits for the jobs that were submitted on it, and stops its"
                     + " daemon. Jobs that have not finished by the deadline are listed, and the"
@@ -181,21 +181,21 @@ public final class Mosctl {
             .operands(NODES)
             .options(DEADLINE)
             .examples("mosctl retire gamma --deadline 2h")
-            .does(HomeVerbs::retire));
+            .does(HomeSubcommands::retire));
   }
 
-  private static List<Command<Run>> partners() {
+  private static List<Command<CommandContext>> partners() {
     return List.of(
-        Run.command("opengrid", "Accept jobs from partner clusters")
+        CommandContext.command("opengrid", "Accept jobs from partner clusters")
             .details("Applies to the whole cluster of the node you are connected to.")
             .operands(CLUSTERS)
             .examples("mosctl opengrid")
-            .does(run -> HomeVerbs.grid(run, true)),
-        Run.command("closegrid", "Stop accepting jobs from partner clusters")
+            .does(run -> HomeSubcommands.grid(run, true)),
+        CommandContext.command("closegrid", "Stop accepting jobs from partner clusters")
             .operands(CLUSTERS)
             .examples("mosctl closegrid", "mosctl closegrid bio")
-            .does(run -> HomeVerbs.grid(run, false)),
-        Run.command("cngpri", "Set the priority of a partner cluster's jobs")
+            .does(run -> HomeSubcommands.grid(run, false)),
+        CommandContext.command("cngpri", "Set the priority of a partner cluster's jobs")
             .operands(
                 Operand.one("CLUSTER", Values.ANY, "Partner cluster."),
                 Operand.one(
@@ -203,40 +203,40 @@ public final class Mosctl {
                     Values.ANY,
                     "Priority from 1 (highest) to 65534 (lowest), as for 'setcl -p'."))
             .examples("mosctl cngpri bio 45")
-            .does(HomeVerbs::priority));
+            .does(HomeSubcommands::priority));
   }
 
-  private static List<Command<Run>> questions() {
+  private static List<Command<CommandContext>> questions() {
     return List.of(
-        Run.command("getload", "Print a node's load (1.0 = all cores busy)")
+        CommandContext.command("getload", "Print a node's load (1.0 = all cores busy)")
             .operands(NODES)
             .examples("mosctl getload beta")
-            .does(run -> NodeVerbs.figure(run, "load")),
-        Run.command("getspeed", "Print a node's relative CPU speed")
+            .does(run -> NodeSubcommands.figure(run, "load")),
+        CommandContext.command("getspeed", "Print a node's relative CPU speed")
             .details("The standard core has speed 1.0.")
             .operands(NODES)
             .examples("mosctl getspeed beta")
-            .does(run -> NodeVerbs.figure(run, "speed")),
-        Run.command("localstatus", "Show the status of the connected node")
+            .does(run -> NodeSubcommands.figure(run, "speed")),
+        CommandContext.command("localstatus", "Show the status of the connected node")
             .operands(NODES)
             .examples("mosctl localstatus")
-            .does(NodeVerbs::localStatus),
-        Run.command("rstatus", "Print a node's raw status, one field per line")
+            .does(NodeSubcommands::localStatus),
+        CommandContext.command("rstatus", "Print a node's raw status, one field per line")
             .operands(NODES)
             .examples("mosctl rstatus beta")
-            .does(HomeVerbs::raw),
-        Run.command("whois", "Look up node names, addresses and HTTP URLs")
+            .does(HomeSubcommands::raw),
+        CommandContext.command("whois", "Look up node names, addresses and HTTP URLs")
             .operands(
                 Operand.any("WHO", Values.NODE, "Node names or addresses (default: all nodes)."))
             .examples("mosctl whois", "mosctl whois 10.0.0.5")
-            .does(NodeVerbs::whoIs),
-        AuditVerb.command());
+            .does(NodeSubcommands::whoIs),
+        AuditCommand.command());
   }
 
-  private static Command<Run> verb(String name, String summary) {
-    return Run.command(name, summary)
+  private static Command<CommandContext> verb(String name, String summary) {
+    return CommandContext.command(name, summary)
         .operands(NODES)
         .examples("mosctl " + name + " beta")
-        .does(NodeVerbs::switched);
+        .does(NodeSubcommands::switched);
   }
 }

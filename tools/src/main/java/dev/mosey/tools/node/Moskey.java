@@ -11,15 +11,15 @@ import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.protocol.text.FileTrouble;
-import dev.mosey.tools.GivenFile;
-import dev.mosey.tools.Run;
-import dev.mosey.tools.add.Adding;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.FileArgument;
+import dev.mosey.tools.add.AddCommand;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Units;
-import dev.mosey.tools.service.Machines;
-import dev.mosey.tools.service.Nodes;
+import dev.mosey.tools.service.JoinCommands;
+import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -66,11 +66,11 @@ public final class Moskey {
 
   private Moskey() {}
 
-  public static Command<Run> command() {
-    return Run.command("moskey", "Manage the cluster key and add machines")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("moskey", "Manage the cluster key and add machines")
         .verbs(
             List.of(
-                Run.command("invite", "Print an invitation for another machine to join")
+                CommandContext.command("invite", "Print an invitation for another machine to join")
                     .details(
                         "Prints a command to paste on the other machine. Keep it secret: anyone who"
                             + " has it can join the cluster. Passing it through a pipe keeps it out"
@@ -82,7 +82,7 @@ public final class Moskey {
                     .options(SEED, HOST)
                     .examples("moskey invite", "moskey invite -o quiet | ssh other moskey join")
                     .does(Moskey::invite),
-                Run.command("join", "Join a cluster using an invitation")
+                CommandContext.command("join", "Join a cluster using an invitation")
                     .operands(
                         Operand.any(
                             "LINE",
@@ -94,14 +94,14 @@ public final class Moskey {
                     .options(NAME, HOST, REPLACE, NO_START, PATIENCE)
                     .examples("moskey join mosey1-...", "moskey join < invitation")
                     .does(Moskey::join),
-                Adding.command(),
-                Run.command("show", "Show the key's fingerprint, location and expiry")
+                AddCommand.command(),
+                CommandContext.command("show", "Show the key's fingerprint, location and expiry")
                     .options(TOKEN)
                     .examples(
                         "moskey show",
                         "curl -H \"Authorization: Bearer $(moskey show --token)\" ...")
                     .does(Moskey::show),
-                Run.command("token", "Print a personal token for remote access")
+                CommandContext.command("token", "Print a personal token for remote access")
                     .details(
                         "Works only on a machine that runs a multi-user node. The node identifies"
                             + " you by your login, so you do not need a key.",
@@ -111,7 +111,7 @@ public final class Moskey {
                     .options(DAYS)
                     .examples("moskey token --days 7")
                     .does(Moskey::token),
-                Run.command("rotate", "Replace the cluster key on all running nodes")
+                CommandContext.command("rotate", "Replace the cluster key on all running nodes")
                     .details(
                         "Use this if the key has leaked. The old key stops working moments later,"
                             + " and so do all earlier invitations. Every known node must be up. If"
@@ -125,12 +125,12 @@ public final class Moskey {
         .examples("moskey invite", "moskey join mosey1-...");
   }
 
-  private static int invite(Run run) {
+  private static int invite(CommandContext run) {
     KeyMaterial key = run.keys().material();
     List<String> seeds =
         run.in().has(SEED)
-            ? run.in().all(SEED).stream().map(Nodes::seed).toList()
-            : Machines.seeds(run, run.in().text(HOST));
+            ? run.in().all(SEED).stream().map(LocalNodeSettings::seed).toList()
+            : JoinCommands.seeds(run, run.in().text(HOST));
     String line = new InvitationLine(key, seeds).line();
     switch (run.mode()) {
       case JSON ->
@@ -150,10 +150,10 @@ public final class Moskey {
     return 0;
   }
 
-  private static int join(Run run) {
+  private static int join(CommandContext run) {
     String pasted = String.join("", run.in().operands());
     if (pasted.isEmpty()) {
-      pasted = String.join("\n", new GivenFile(run.caller(), "-").lines());
+      pasted = String.join("\n", new FileArgument(run.caller(), "-").lines());
     }
     InvitationLine invitation;
     try {
@@ -168,7 +168,7 @@ public final class Moskey {
         String host = run.in().has(HOST) ? run.in().text(HOST) : ownAddress(invitation.seeds());
         String typed = run.in().text(PATIENCE);
         double patience = typed == null ? PATIENCE_SECONDS : Units.seconds("--patience", typed);
-        Machines.join(run, run.in().text(NAME), host, invitation.seeds(), patience);
+        JoinCommands.join(run, run.in().text(NAME), host, invitation.seeds(), patience);
         joined = true;
       } finally {
         if (!joined) {
@@ -190,7 +190,7 @@ public final class Moskey {
   }
 
   /** Makes the key what it was before a join that was refused. */
-  private static void takeBack(Run run, Optional<KeyMaterial> before) {
+  private static void takeBack(CommandContext run, Optional<KeyMaterial> before) {
     try {
       KeyDirectory keys = run.keys().directory();
       if (before.isPresent()) {
@@ -204,7 +204,7 @@ public final class Moskey {
     }
   }
 
-  private static void print(Run run, InvitationLine invitation) {
+  private static void print(CommandContext run, InvitationLine invitation) {
     switch (run.mode()) {
       case JSON ->
           run.json(
@@ -217,7 +217,7 @@ public final class Moskey {
   }
 
   /** Puts the key there; returns the one before. */
-  private static Optional<KeyMaterial> keep(Run run, KeyMaterial key) {
+  private static Optional<KeyMaterial> keep(CommandContext run, KeyMaterial key) {
     try {
       Optional<KeyMaterial> present = run.keys().directory().read();
       if (present.isPresent() && present.get().equals(key)) {
@@ -239,8 +239,9 @@ public final class Moskey {
   private static String ownAddress(List<String> seeds) {
     NodeAddress seed = NodeAddress.parse(seeds.getFirst());
     try {
-      return Machines.text(
-          Machines.towards(new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port())));
+      return JoinCommands.text(
+          JoinCommands.towards(
+              new InetSocketAddress(InetAddress.getByName(seed.host()), seed.port())));
     } catch (IOException | java.io.UncheckedIOException unreachable) {
       throw Failure.refused(
           "cannot reach " + seed.host() + ": " + unreachable.getMessage(),
@@ -248,7 +249,7 @@ public final class Moskey {
     }
   }
 
-  private static int rotate(Run run) {
+  private static int rotate(CommandContext run) {
     JsonValue wish = new JsonValue.Members().put("force", run.in().has(FORCE));
     Request request = Request.send("POST", "/key/rotate", wish).patient(ROTATION);
     JsonValue done = run.client().ask(request).json();
@@ -279,7 +280,7 @@ public final class Moskey {
   }
 
   /** Whether the caller's key is not that one: no node has its directory here. */
-  private static boolean hasAnother(Run run, String fingerprint) {
+  private static boolean hasAnother(CommandContext run, String fingerprint) {
     try {
       return run.keys()
           .directory()
@@ -291,7 +292,7 @@ public final class Moskey {
     }
   }
 
-  private static int token(Run run) {
+  private static int token(CommandContext run) {
     Pass pass =
         run.keys()
             .pass(Duration.ofDays(days(run.in().text(DAYS))))
@@ -301,7 +302,7 @@ public final class Moskey {
                         "cannot issue a personal token: no multi-user node is running on this"
                             + " machine",
                         "for a single-user cluster, run 'moskey show --token'"));
-    if (run.mode() == Mode.JSON) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(
           new JsonValue.Members()
               .put("token", pass.token())
@@ -327,13 +328,13 @@ public final class Moskey {
     return Long.parseLong(typed);
   }
 
-  private static int show(Run run) {
+  private static int show(CommandContext run) {
     if (run.in().has(TOKEN)) {
       String token = run.keys().token();
       if (token == null) {
         run.keys().material();
       }
-      if (run.mode() == Mode.JSON) {
+      if (run.mode() == OutputFormat.JSON) {
         run.json(new JsonValue.Members().put("token", token));
       } else {
         run.out().println(token);

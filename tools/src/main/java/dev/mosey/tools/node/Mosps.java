@@ -3,15 +3,15 @@ package dev.mosey.tools.node;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
-import dev.mosey.tools.queue.Ids;
+import dev.mosey.tools.queue.JobGroup;
+import dev.mosey.tools.queue.JobIds;
 import dev.mosey.tools.queue.JobText;
-import dev.mosey.tools.queue.Together;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +30,8 @@ public final class Mosps {
 
   private Mosps() {}
 
-  public static Command<Run> command() {
-    return Run.command("mosps", "List running processes across the cluster")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("mosps", "List running processes across the cluster")
         .details(
             "By default, lists only your own processes. A process's home node is the node where it"
                 + " was submitted.",
@@ -49,7 +49,7 @@ public final class Mosps {
                 + " -P, use -o wide, which shows the number of migrations but no time estimates or"
                 + " Linux PIDs. Instead of -I and -M, run 'mosctl whois' to see node addresses."
                 + " Instead of -S, run 'mosq show ID' on an array.")
-        .options(USER, HOST, Together.JOB, ALL, AT_HOME, AWAY)
+        .options(USER, HOST, JobGroup.JOB, ALL, AT_HOME, AWAY)
         .examples(
             "mosps",
             "mosps --host beta",
@@ -59,14 +59,14 @@ public final class Mosps {
         .does(Mosps::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     StringBuilder query = new StringBuilder("/processes?");
     Pages.add(query, "user", run.in().text(USER));
     Pages.add(query, "mine", run.in().has(ALL) || run.in().has(USER) ? null : "true");
-    Pages.add(query, "node", run.in().has(HOST) ? Ids.node(run.in().text(HOST)) : null);
+    Pages.add(query, "node", run.in().has(HOST) ? JobIds.node(run.in().text(HOST)) : null);
     query.setLength(query.length() - 1);
     JsonValue.Members page = Pages.all(run.client(), query.toString(), Long.MAX_VALUE);
-    Together.only(run, page, Long.MAX_VALUE);
+    JobGroup.only(run, page, Long.MAX_VALUE);
     boolean away = run.in().has(AWAY);
     if (away != run.in().has(AT_HOME)) {
       page.put(
@@ -78,8 +78,8 @@ public final class Mosps {
     return run.page(page, "id", items -> print(run, items));
   }
 
-  private static void print(Run run, List<JsonValue> items) {
-    boolean wide = run.mode() == Mode.WIDE;
+  private static void print(CommandContext run, List<JsonValue> items) {
+    boolean wide = run.mode() == OutputFormat.WIDE;
     Table table = new Table().column("PID").column("USER").column("HOST").column("STATE");
     table.number("CPU").number("MEM").number("TIME");
     if (wide) {

@@ -3,11 +3,11 @@ package dev.mosey.tools.node;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.Run;
-import dev.mosey.tools.client.Answer;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import dev.mosey.tools.output.Table;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +23,8 @@ public final class TuneTool {
 
   private TuneTool() {}
 
-  public static Command<Run> command() {
-    return Run.command("tune", "Show or set load balancer tuning parameters")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("tune", "Show or set load balancer tuning parameters")
         .alias("mostune")
         .details(
             "Changes take effect on all nodes within seconds and persist across restarts. Use -o"
@@ -36,27 +36,27 @@ public final class TuneTool {
         .does(run -> run.in().has(SET) ? set(run) : show(run));
   }
 
-  private static List<Command<Run>> verbs() {
-    List<Command<Run>> verbs = new ArrayList<>();
+  private static List<Command<CommandContext>> verbs() {
+    List<Command<CommandContext>> verbs = new ArrayList<>();
     verbs.add(
-        Run.command("show", "List the tuning parameters and their values")
+        CommandContext.command("show", "List the tuning parameters and their values")
             .examples("tune show -o wide")
             .does(TuneTool::show));
-    verbs.addAll(MeasureVerbs.verbs());
+    verbs.addAll(MeasureSubcommands.verbs());
     return verbs;
   }
 
   /** The model of {@code prep_tune}. */
-  public static Command<Run> prepare() {
-    return MeasureVerbs.prepare();
+  public static Command<CommandContext> prepare() {
+    return MeasureSubcommands.prepare();
   }
 
   /** The model of {@code tune_mosix}. */
-  public static Command<Run> all() {
-    return MeasureVerbs.all();
+  public static Command<CommandContext> all() {
+    return MeasureSubcommands.all();
   }
 
-  private static int set(Run run) {
+  private static int set(CommandContext run) {
     JsonValue.Members body = new JsonValue.Members();
     for (String pair : run.in().all(SET)) {
       int equals = pair.indexOf('=');
@@ -67,7 +67,7 @@ public final class TuneTool {
       }
       body.put(pair.substring(0, equals).strip(), pair.substring(equals + 1).strip());
     }
-    Answer answer = run.client().ask(Request.send("PATCH", "/tunes", body));
+    Response answer = run.client().ask(Request.send("PATCH", "/tunes", body));
     if (answer.status() == UNPROCESSABLE) {
       // The nodes know the names and ranges; a wrong one was typed all the same.
       throw Failure.usage(answer.failure().getMessage(), answer.failure().hint());
@@ -83,22 +83,22 @@ public final class TuneTool {
     return 0;
   }
 
-  private static int show(Run run) {
+  private static int show(CommandContext run) {
     JsonValue page = run.client().ask(Request.get("/tunes")).json();
     print(run, page, page.get("items").items());
     return 0;
   }
 
-  private static void print(Run run, JsonValue page, List<JsonValue> tunes) {
-    if (run.mode() == Mode.JSON) {
+  private static void print(CommandContext run, JsonValue page, List<JsonValue> tunes) {
+    if (run.mode() == OutputFormat.JSON) {
       run.json(page);
       return;
     }
-    if (run.mode() == Mode.QUIET) {
+    if (run.mode() == OutputFormat.QUIET) {
       tunes.forEach(tune -> run.out().println(tune.text("name") + "=" + tune.text("value")));
       return;
     }
-    boolean wide = run.mode() == Mode.WIDE;
+    boolean wide = run.mode() == OutputFormat.WIDE;
     Table table = new Table().column("TUNE").column("VALUE").column("UNIT").column("DEFAULT");
     if (wide) {
       table.column("RANGE");

@@ -1,7 +1,7 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -45,7 +45,7 @@ final class ArgumentSources {
   }
 
   /** The sources that these words name; files are read. */
-  static List<Source> read(Run run, List<String> words) {
+  static List<Source> read(CommandContext run, List<String> words) {
     List<Source> sources = new ArrayList<>();
     int at = 0;
     while (at < words.size()) {
@@ -58,7 +58,7 @@ final class ArgumentSources {
       }
       boolean linked = sign.endsWith("+");
       if (sign.startsWith(FILES)) {
-        values.forEach(file -> sources.add(new Source(linked, new Entries(run, file).read())));
+        values.forEach(file -> sources.add(new Source(linked, new EntryList(run, file).read())));
       } else {
         sources.add(new Source(linked, values));
       }

@@ -1,7 +1,7 @@
 package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
@@ -12,7 +12,7 @@ final class JobNames {
   private static final long ENDED_MOST = 1000;
   private static final String UNFINISHED = "scope=cluster";
 
-  private final Run run;
+  private final CommandContext run;
   private final String among;
   private List<JsonValue> jobs;
   private List<JsonValue> ended;
@@ -22,7 +22,7 @@ final class JobNames {
    *
    * @param among which can be meant, as a query of {@code /jobs}; null: all that have not ended
    */
-  JobNames(Run run, String among) {
+  JobNames(CommandContext run, String among) {
     this.run = run;
     this.among = among == null ? UNFINISHED : among;
   }

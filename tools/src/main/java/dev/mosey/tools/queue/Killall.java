@@ -5,12 +5,12 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
-import dev.mosey.tools.client.Answer;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.output.Mode;
+import dev.mosey.tools.output.OutputFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -30,8 +30,8 @@ public final class Killall {
 
   private Killall() {}
 
-  public static Command<Run> command() {
-    return Run.command("moskillall", "Send a signal to all your jobs, on every node")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("moskillall", "Send a signal to all your jobs, on every node")
         .details(
             "Running tasks receive the signal. For HUP, INT, QUIT, ABRT, KILL and TERM, pending"
                 + " tasks are cancelled first; other signals do not affect them.",
@@ -42,8 +42,8 @@ public final class Killall {
         .operands(
             Operand.maybe(
                 "SIGNAL", Values.ANY, "The signal, e.g. -9, -KILL or -SIGKILL (default: -TERM)."))
-        .options(Together.JOB, CLASS, Steer.YES)
-        .takesWithDash(Steer::isDashedSignal)
+        .options(JobGroup.JOB, CLASS, JobControlCommands.YES)
+        .takesWithDash(JobControlCommands::isDashedSignal)
         .exits(
             "0:every matching job was signalled or cancelled",
             "1:no job matched, or a job could not be signalled or cancelled",
@@ -53,7 +53,7 @@ public final class Killall {
         .does(Killall::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     List<String> typed = run.in().operands();
     if (!typed.isEmpty() && !typed.getFirst().startsWith("-")) {
       throw Failure.usage(
@@ -67,37 +67,38 @@ public final class Killall {
       throw Failure.refused("you have no matching jobs", "run 'mosq ls' to list jobs");
     }
     String number = jobs.size() == 1 ? "1 job" : jobs.size() + " jobs";
-    Steer.confirm(run, "send " + Steer.signalName(signal) + " to " + number + "?");
+    JobControlCommands.confirm(
+        run, "send " + JobControlCommands.signalName(signal) + " to " + number + "?");
     return new Sending(run, signal).to(jobs);
   }
 
   private static int signal(String word) {
     try {
-      return Steer.signalNumber(word);
+      return JobControlCommands.signalNumber(word);
     } catch (Failure failure) {
       throw Failure.usage(failure.getMessage(), "for example: moskillall -9 or moskillall -KILL");
     }
   }
 
-  private static List<JobText> jobs(Run run) {
+  private static List<JobText> jobs(CommandContext run) {
     JsonValue.Members page =
         Pages.all(run.client(), "/jobs?mine=true&scope=cluster", Long.MAX_VALUE);
-    if (run.mode() != Mode.JSON) {
+    if (run.mode() != OutputFormat.JSON) {
       run.notes(page);
     }
-    return Together.only(run, page, Long.MAX_VALUE).get("items").items().stream()
+    return JobGroup.only(run, page, Long.MAX_VALUE).get("items").items().stream()
         .map(JobText::new)
         .toList();
   }
 
   /** One signal on its way. */
   private static final class Sending {
-    private final Run run;
+    private final CommandContext run;
     private final int signal;
     private final List<JsonValue> answers = new ArrayList<>();
     private final List<Failure> failures = new ArrayList<>();
 
-    Sending(Run run, int signal) {
+    Sending(CommandContext run, int signal) {
       this.run = run;
       this.signal = signal;
     }
@@ -121,7 +122,7 @@ public final class Killall {
     /** The job as it is then; null when there is nothing more to do about it. */
     private JobText cancelWaiting(JobText job) {
       JsonValue waiting = new JsonValue.Members().put("waiting_only", true);
-      Answer answer = ask(job, "cancel", waiting);
+      Response answer = ask(job, "cancel", waiting);
       if (!answer.ok()) {
         if (!answer.failure().code().equals("ended")) {
           failures.add(answer.failure());
@@ -137,9 +138,9 @@ public final class Killall {
     }
 
     private void signal(JobText job) {
-      Answer answer = ask(job, "signal", new JsonValue.Members().put("signal", signal));
+      Response answer = ask(job, "signal", new JsonValue.Members().put("signal", signal));
       if (answer.ok()) {
-        say(job, answer.json(), Steer.signalName(signal));
+        say(job, answer.json(), JobControlCommands.signalName(signal));
         return;
       }
       switch (answer.failure().code()) {
@@ -155,7 +156,7 @@ public final class Killall {
       }
     }
 
-    private Answer ask(JobText job, String verb, JsonValue body) {
+    private Response ask(JobText job, String verb, JsonValue body) {
       return run.client().ask(Request.send("POST", "/jobs/" + job.id() + "/" + verb, body));
     }
 

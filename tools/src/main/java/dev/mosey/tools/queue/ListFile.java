@@ -2,7 +2,7 @@ package dev.mosey.tools.queue;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import java.nio.file.Path;
  * @param size how many entries it has
  */
 record ListFile(Path file, int size) {
-  static ListFile of(Run run, Entries entries) {
+  static ListFile of(CommandContext run, EntryList entries) {
     try {
       Path file = Files.createTempFile("mosq-", ".json");
       run.deleteInTheEnd(file);

@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.run.Mosrun;
 import java.util.List;
 
@@ -26,19 +26,19 @@ public final class Mosq {
       Operand.some("ID", Values.ID, "Jobs, ranges, array tasks, job names, 'last' or 'all'.");
 
   private static final Option[] LISTS = {
-    ListVerbs.ELEMENTS,
-    ListVerbs.ALL,
-    ListVerbs.USER,
-    ListVerbs.STATE,
-    ListVerbs.HOME,
-    Together.JOB,
-    ListVerbs.LIMIT
+    ListCommands.ELEMENTS,
+    ListCommands.ALL,
+    ListCommands.USER,
+    ListCommands.STATE,
+    ListCommands.HOME,
+    JobGroup.JOB,
+    ListCommands.LIMIT
   };
 
   private Mosq() {}
 
-  public static Command<Run> command() {
-    return Run.command("mosq", "Submit, monitor and control jobs")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("mosq", "Submit, monitor and control jobs")
         .details(
             "Without a subcommand, mosq prints the same summary as 'mosq status'. Run 'mosq"
                 + " SUBCOMMAND --help' for the options of a subcommand.",
@@ -49,13 +49,15 @@ public final class Mosq {
                 + " unfinished jobs named nightly, or to the newest one if all have finished. Use"
                 + " -j for a name that contains a dot: 'mosq -j cancel v1.2'.",
             SLURM)
-        .options(Ids.BY_NAME)
+        .options(JobIds.BY_NAME)
         .verbGroup(
             "Common subcommands",
             List.of(
                 submit(),
                 status(),
-                list("listall", "List pending and running jobs").alias("ls").does(ListVerbs::all),
+                list("listall", "List pending and running jobs")
+                    .alias("ls")
+                    .does(ListCommands::all),
                 show(),
                 logs(),
                 waiting(),
@@ -66,13 +68,13 @@ public final class Mosq {
             "Control jobs",
             List.of(
                 ids("hold", "Keep pending jobs from starting")
-                    .options(Steer.YES)
+                    .options(JobControlCommands.YES)
                     .examples("mosq hold alpha.17-20")
-                    .does(Steer::hold),
+                    .does(JobControlCommands::hold),
                 ids("release", "Allow held jobs to start")
-                    .options(Steer.YES)
+                    .options(JobControlCommands.YES)
                     .examples("mosq release all")
-                    .does(Steer::release),
+                    .does(JobControlCommands::release),
                 retry(),
                 signal(),
                 exec()))
@@ -80,11 +82,11 @@ public final class Mosq {
         .verbGroup(
             "Other listings",
             List.of(
-                list("list", "List pending jobs").does(ListVerbs::waiting),
+                list("list", "List pending jobs").does(ListCommands::waiting),
                 list("locallist", "List pending jobs submitted on this node")
-                    .does(ListVerbs::waitingHere),
+                    .does(ListCommands::waitingHere),
                 list("locallistall", "List unfinished jobs submitted on this node")
-                    .does(ListVerbs::allHere),
+                    .does(ListCommands::allHere),
                 share()))
         .examples(
             "mosq submit -- gzip -9 big.tar       # run a command on the best node",
@@ -92,33 +94,33 @@ public final class Mosq {
             "mosq logs -f last                    # follow the newest job's output",
             "mosq why alpha.17                    # explain why a job is pending",
             "mosq cancel alpha.17")
-        .does(Glance::run);
+        .does(StatusCommand::run);
   }
 
-  private static List<Command<Run>> queueOrder() {
+  private static List<Command<CommandContext>> queueOrder() {
     return List.of(
         priority(),
         ids("top", "Move jobs to the front of their priority level")
             .hiddenAlias("advance")
-            .options(Steer.YES)
+            .options(JobControlCommands.YES)
             .examples("mosq top alpha.17")
-            .does(Steer::advance),
+            .does(JobControlCommands::advance),
         ids("bottom", "Move jobs to the back of their priority level")
             .hiddenAlias("retard")
-            .options(Steer.YES)
+            .options(JobControlCommands.YES)
             .examples("mosq bottom alpha.17")
-            .does(Steer::retard),
+            .does(JobControlCommands::retard),
         ids("run", "Start pending jobs now, regardless of load")
             .details(
                 "Sets the priority to 0, releases a hold and overrides --begin. The job still waits"
                     + " for its dependencies and for a node that meets its requirements; see 'mosq"
                     + " why'.")
             .examples("mosq run alpha.17")
-            .does(Steer::runNow));
+            .does(JobControlCommands::runNow));
   }
 
-  private static Command<Run> submit() {
-    return SubmitOptions.addTo(Run.command("submit", "Submit a job and print its ID"))
+  private static Command<CommandContext> submit() {
+    return SubmitOptions.addTo(CommandContext.command("submit", "Submit a job and print its ID"))
         .details(
             "The job runs on the node that is expected to finish it soonest, with your environment"
                 + " and in your current directory (see --files). Options end at the first argument"
@@ -173,20 +175,21 @@ public final class Mosq {
             "mosq submit --notify 'mail -s \"$MOSEY_ID $MOSEY_STATE\" ann' -- ./report",
             "mosq submit --jar work.jar --class org.example.Work -- 1000",
             "mosq submit --wait --timeout 10m -- ./test && echo passed")
-        .does(Submit::run);
+        .does(SubmitCommand::run);
   }
 
-  private static Command<Run> status() {
-    return Run.command("status", "Summarize your running, pending and failed jobs")
+  private static Command<CommandContext> status() {
+    return CommandContext.command("status", "Summarize your running, pending and failed jobs")
         .details("The summary includes each job's progress and estimated remaining time.")
         .operands(Operand.any("ID", Values.ID, "Jobs to show in detail, as 'mosq show' does."))
-        .options(Ids.BY_NAME)
+        .options(JobIds.BY_NAME)
         .examples("mosq status", "mosq status alpha.17")
-        .does(run -> run.in().operands().isEmpty() ? Glance.run(run) : Show.show(run));
+        .does(
+            run -> run.in().operands().isEmpty() ? StatusCommand.run(run) : ShowCommand.show(run));
   }
 
-  private static Command<Run> list(String name, String summary) {
-    return Run.command(name, summary)
+  private static Command<CommandContext> list(String name, String summary) {
+    return CommandContext.command(name, summary)
         .details(
             "The PID column is the job ID. PRI is the priority, or RUN for a running job. An array"
                 + " takes one row unless you add --elements.")
@@ -199,58 +202,62 @@ public final class Mosq {
             "mosq " + name + " -o json | jq -r '.items[].id'");
   }
 
-  private static Command<Run> ids(String name, String summary) {
-    return Run.command(name, summary).operands(JOBS).options(Ids.BY_NAME);
+  private static Command<CommandContext> ids(String name, String summary) {
+    return CommandContext.command(name, summary).operands(JOBS).options(JobIds.BY_NAME);
   }
 
-  private static Command<Run> cancel() {
+  private static Command<CommandContext> cancel() {
     return ids("cancel", "Cancel pending or running jobs")
         .alias("kill", "delete")
-        .takesWithDash(Steer::isDashedSignal)
+        .takesWithDash(JobControlCommands::isDashedSignal)
         .details(
             "A running job receives SIGTERM, and SIGKILL when its grace period (--grace at"
                 + " submission) expires. To send another signal, use 'mosq signal'.")
-        .options(Steer.YES)
+        .options(JobControlCommands.YES)
         .examples("mosq cancel alpha.17", "mosq cancel alpha.18.1-10", "mosq cancel all")
-        .does(Steer::cancel);
+        .does(JobControlCommands::cancel);
   }
 
-  private static Command<Run> retry() {
+  private static Command<CommandContext> retry() {
     return ids("retry", "Run finished jobs again under the same ID")
-        .options(Steer.FAILED, Steer.RUNNING, Steer.FOLLOWERS, Steer.YES)
+        .options(
+            JobControlCommands.FAILED,
+            JobControlCommands.RUNNING,
+            JobControlCommands.FOLLOWERS,
+            JobControlCommands.YES)
         .examples(
             "mosq retry alpha.17", "mosq retry alpha.18 --failed", "mosq retry sim --followers")
-        .does(Steer::retry);
+        .does(JobControlCommands::retry);
   }
 
-  private static Command<Run> show() {
+  private static Command<CommandContext> show() {
     return ids("show", "Show the details of jobs")
         .details(
             "The details include the state, home node, host, lease, times, migrations and exit"
                 + " status.")
         .examples("mosq show last", "mosq show alpha.17 -o json")
-        .does(Show::show);
+        .does(ShowCommand::show);
   }
 
-  private static Command<Run> history() {
-    return Run.command("history", "List finished jobs")
+  private static Command<CommandContext> history() {
+    return CommandContext.command("history", "List finished jobs")
         .options(
-            History.SINCE,
-            History.UNTIL,
-            ListVerbs.USER,
-            ListVerbs.STATE,
-            ListVerbs.LIMIT,
-            History.SUM,
-            History.EXPORT)
+            HistoryCommand.SINCE,
+            HistoryCommand.UNTIL,
+            ListCommands.USER,
+            ListCommands.STATE,
+            ListCommands.LIMIT,
+            HistoryCommand.SUM,
+            HistoryCommand.EXPORT)
         .examples(
             "mosq history --since 1d --state failed",
             "mosq history --sum user,month",
             "mosq history --since 2030-01-01 --export > january.csv")
-        .does(History::run);
+        .does(HistoryCommand::run);
   }
 
-  private static Command<Run> share() {
-    return Run.command("share", "Show each user's fair-share usage and limits")
+  private static Command<CommandContext> share() {
+    return CommandContext.command("share", "Show each user's fair-share usage and limits")
         .details(
             "Jobs start in order of priority, then the user with the lowest recent usage, then"
                 + " submission time. Usage decays with a half-life of one hour (setting"
@@ -259,30 +266,36 @@ public final class Mosq {
                 + " and RUNNING is the number of cores in use now. LIMITS shows the user's"
                 + " cluster-wide limits (settings mosd.books.each-user and mosd.books.users).")
         .examples("mosq share", "mosq share -o json")
-        .does(ShareVerb::run);
+        .does(ShareCommand::run);
   }
 
-  private static Command<Run> logs() {
-    return Run.command("logs", "Print a job's output")
+  private static Command<CommandContext> logs() {
+    return CommandContext.command("logs", "Print a job's output")
         .details(
             "The output is complete and in order, even if the job migrated. The job's stderr is"
                 + " printed to stderr after its stdout, or interleaved with it when you use -f.")
         .operands(Operand.one("ID", Values.ID, "A job, an array task, a job name or 'last'."))
-        .options(Ids.BY_NAME, Logs.FOLLOW, Logs.STDERR, Logs.TAIL, Logs.ATTEMPT, Logs.TO)
+        .options(
+            JobIds.BY_NAME,
+            LogsCommand.FOLLOW,
+            LogsCommand.STDERR,
+            LogsCommand.TAIL,
+            LogsCommand.ATTEMPT,
+            LogsCommand.TO)
         .examples("mosq logs last", "mosq logs -f alpha.17", "mosq logs alpha.18 --to results")
-        .does(Logs::run);
+        .does(LogsCommand::run);
   }
 
-  private static Command<Run> waiting() {
+  private static Command<CommandContext> waiting() {
     return ids("wait", "Wait for jobs to finish")
-        .options(Waiting.TIMEOUT)
+        .options(WaitCommand.TIMEOUT)
         .exits(WAIT_EXITS)
         .examples("mosq wait last", "mosq wait alpha.17-20 --timeout 1h")
-        .does(Waiting::run);
+        .does(WaitCommand::run);
   }
 
-  private static Command<Run> exec() {
-    return Run.command("exec", "Run a command next to a running task, to debug it")
+  private static Command<CommandContext> exec() {
+    return CommandContext.command("exec", "Run a command next to a running task, to debug it")
         .details(
             "The command starts immediately on the task's node, with the task's current directory"
                 + " and environment, and is attached to your terminal.")
@@ -298,38 +311,38 @@ public final class Mosq {
         .does(Mosrun::beside);
   }
 
-  private static Command<Run> signal() {
-    return Run.command("signal", "Send a signal to running jobs")
+  private static Command<CommandContext> signal() {
+    return CommandContext.command("signal", "Send a signal to running jobs")
         .operands(
             Operand.one(
                 "SIG",
                 Values.words("TERM", "USR1", "USR2", "HUP", "INT"),
                 "A signal name or number."),
             JOBS)
-        .options(Steer.YES, Ids.BY_NAME)
+        .options(JobControlCommands.YES, JobIds.BY_NAME)
         .examples("mosq signal USR1 alpha.17")
-        .does(Steer::signal);
+        .does(JobControlCommands::signal);
   }
 
-  private static Command<Run> priority() {
-    return Run.command("priority", "Set the priority of jobs; lower starts sooner")
+  private static Command<CommandContext> priority() {
+    return CommandContext.command("priority", "Set the priority of jobs; lower starts sooner")
         .hiddenAlias("cngpri")
         .operands(Operand.one("PRI", Values.ANY, "The new priority, 0 or higher."), JOBS)
-        .options(Steer.YES, Ids.BY_NAME)
+        .options(JobControlCommands.YES, JobIds.BY_NAME)
         .examples("mosq priority 10 alpha.17")
-        .does(Steer::changePriority);
+        .does(JobControlCommands::changePriority);
   }
 
-  private static Command<Run> why() {
-    return Run.command("why", "Explain why a job is pending, migrated or failed")
+  private static Command<CommandContext> why() {
+    return CommandContext.command("why", "Explain why a job is pending, migrated or failed")
         .details(
             "The answer includes the figures behind the decision. Without an ID, mosq explains why"
                 + " pending jobs are not starting.")
         .operands(
             Operand.maybe("ID", Values.ID, "A job or array task."),
             Operand.maybe("NODE", Values.NODE, "A node, to see why the job is not running there."))
-        .options(Ids.BY_NAME)
+        .options(JobIds.BY_NAME)
         .examples("mosq why", "mosq why alpha.17", "mosq why alpha.17 beta")
-        .does(Show::why);
+        .does(ShowCommand::why);
   }
 }

@@ -8,8 +8,8 @@ import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.text.NotText;
 import dev.mosey.protocol.text.SavedText;
 import dev.mosey.protocol.text.Typeset;
-import dev.mosey.tools.GivenFile;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.FileArgument;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.SbatchOptions;
 import java.nio.charset.StandardCharsets;
@@ -39,10 +39,10 @@ final class Script {
           SubmitOptions.WAIT,
           SubmitOptions.FOLLOW,
           SubmitOptions.DRY_RUN,
-          Waiting.TIMEOUT);
+          WaitCommand.TIMEOUT);
 
   private final String named;
-  private final Run typed;
+  private final CommandContext typed;
   private final byte[] content;
   private final List<Line> lines = new ArrayList<>();
   private final List<SlurmLine> slurmLines = new ArrayList<>();
@@ -50,11 +50,11 @@ final class Script {
   /** Of sbatch; else null. */
   private SbatchOptions slurm;
 
-  private record Line(int number, Parsed<Run> options) {}
+  private record Line(int number, Parsed<CommandContext> options) {}
 
   private record SlurmLine(int number, SbatchOptions options) {}
 
-  private Script(String named, Run typed, byte[] content) {
+  private Script(String named, CommandContext typed, byte[] content) {
     this.named = named;
     this.typed = typed;
     this.content = content;
@@ -71,8 +71,8 @@ final class Script {
    * @param named as it was typed
    * @param typed the submit
    */
-  static Script read(String named, Run typed) {
-    GivenFile file = new GivenFile(typed.caller(), named);
+  static Script read(String named, CommandContext typed) {
+    FileArgument file = new FileArgument(typed.caller(), named);
     byte[] saved = file.bytes();
     try {
       Script script = new Script(named, typed, SavedText.plain(saved));
@@ -127,7 +127,7 @@ final class Script {
 
   private void read(int number, String line) {
     List<String> words = new ArrayList<>(List.of(typed.in().command().name()));
-    Parsed<Run> options;
+    Parsed<CommandContext> options;
     try {
       words.addAll(words(line));
       options = Parser.parse(typed.in().tool(), words);
@@ -193,7 +193,7 @@ final class Script {
     habits.put("partition", slurm.partition());
     SbatchOptions.Signal signal = slurm.signal();
     if (signal != null) {
-      habits.put("signal", Steer.signalNumber(signal.name()));
+      habits.put("signal", JobControlCommands.signalNumber(signal.name()));
       habits.put("signal_seconds", signal.seconds()).put("batch", signal.batch());
     }
     return habits;
@@ -273,7 +273,7 @@ final class Script {
   }
 
   /** The submit with the script's options, whose command is the script's name with what follows. */
-  Parsed<Run> options() {
+  Parsed<CommandContext> options() {
     Map<Option, List<String>> all = new HashMap<>();
     if (slurm != null) {
       translated().forEach((option, values) -> all.put(option, new ArrayList<>(values)));
@@ -311,15 +311,15 @@ final class Script {
    * Does something with the options, and says in which line the fault is when there is one: in that
    * which alone leads to the same.
    */
-  <T> T blaming(Run all, Function<Run, T> what) {
+  <T> T blaming(CommandContext all, Function<CommandContext, T> what) {
     try {
       return what.apply(all);
     } catch (Failure wrong) {
       for (Line line : lines) {
-        Parsed<Run> alone =
+        Parsed<CommandContext> alone =
             new Parsed<>(
                 all.in().tool(), all.in().command(), line.options().values(), all.in().operands());
-        try (Run one = new Run(alone, all.caller())) {
+        try (CommandContext one = new CommandContext(alone, all.caller())) {
           T unused = what.apply(one);
         } catch (Failure same) {
           if (wrong.getMessage().equals(same.getMessage())) {

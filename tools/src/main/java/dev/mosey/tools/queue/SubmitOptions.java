@@ -3,7 +3,7 @@ package dev.mosey.tools.queue;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 
 /** What {@code mosq submit} can be told. */
 public final class SubmitOptions {
@@ -199,7 +199,7 @@ public final class SubmitOptions {
   private SubmitOptions() {}
 
   /** Adds all options to the command, grouped as help lists them. */
-  static Command<Run> addTo(Command<Run> submit) {
+  static Command<CommandContext> addTo(Command<CommandContext> submit) {
     return submit
         .optionGroup(
             "Common options",
@@ -238,6 +238,7 @@ public final class SubmitOptions {
             GRACE,
             IDLE_LIMIT,
             RETRY_MEMORY)
-        .optionGroup("Other options", NOTIFY, PROGRESS, Waiting.TIMEOUT, KEY, DRY_RUN, JAR, CLASS);
+        .optionGroup(
+            "Other options", NOTIFY, PROGRESS, WaitCommand.TIMEOUT, KEY, DRY_RUN, JAR, CLASS);
   }
 }

@@ -7,7 +7,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.text.CommandTemplate;
 import dev.mosey.protocol.text.Marks;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
@@ -32,13 +32,13 @@ record SubmittedTasks(
     List<String> template,
     List<List<String>> commands) {
 
-  static SubmittedTasks of(Run run) {
-    Parsed<Run> in = run.in();
+  static SubmittedTasks of(CommandContext run) {
+    Parsed<CommandContext> in = run.in();
     if (in.has(EACH) || in.has(CHUNK)) {
       return new Own(run).tasks();
     }
     if (in.has(EACH_LINE)) {
-      ListFile list = ListFile.of(run, new Entries(run, in.text(EACH_LINE)));
+      ListFile list = ListFile.of(run, new EntryList(run, in.text(EACH_LINE)));
       return new SubmittedTasks(in.operands(), array(in, list.size()), null, list, null, null);
     }
     ArraySpec array = in.has(ARRAY) ? parse(in.text(ARRAY)) : null;
@@ -48,7 +48,7 @@ record SubmittedTasks(
   }
 
   /** Whether it takes its values from standard input, though no option says so by a dash. */
-  static boolean readsInput(Parsed<Run> in) {
+  static boolean readsInput(Parsed<CommandContext> in) {
     int begin = ArgumentSources.begin(in.operands());
     boolean others = in.has(EACH_LINE) || hasIndices(in) || begin < in.operands().size();
     return in.has(EACH)
@@ -56,7 +56,7 @@ record SubmittedTasks(
             || ArgumentSources.readInput(in.operands().subList(begin, in.operands().size())));
   }
 
-  private static boolean hasIndices(Parsed<Run> in) {
+  private static boolean hasIndices(Parsed<CommandContext> in) {
     return in.has(ARRAY) && !in.text(ARRAY).startsWith("%");
   }
 
@@ -69,7 +69,7 @@ record SubmittedTasks(
   }
 
   /** The indices of so many lines; null: from 1 on. */
-  private static String array(Parsed<Run> in, int lines) {
+  private static String array(Parsed<CommandContext> in, int lines) {
     if (!in.has(ARRAY)) {
       return null;
     }
@@ -89,7 +89,7 @@ record SubmittedTasks(
   }
 
   /** Of an array {} becomes the index, unless the command has a use of its own for it. */
-  private static List<String> indices(Run run, ArraySpec array) {
+  private static List<String> indices(CommandContext run, ArraySpec array) {
     CommandTemplate command = new CommandTemplate(run.in().operands());
     if (!command.isUsed()) {
       return null;
@@ -109,14 +109,14 @@ record SubmittedTasks(
 
   /** Commands that are put together here, with the marks of GNU parallel. */
   private static final class Own {
-    private final Run run;
-    private final Parsed<Run> in;
+    private final CommandContext run;
+    private final Parsed<CommandContext> in;
     private final List<String> template;
 
     /** The indices, when these are the values; else null. */
     private final ArraySpec array;
 
-    Own(Run run) {
+    Own(CommandContext run) {
       this.run = run;
       this.in = run.in();
       int begin = in.has(EACH) ? ArgumentSources.begin(in.operands()) : in.operands().size();
@@ -194,7 +194,7 @@ record SubmittedTasks(
                 : "provide values with --array, --each-line or --each");
       }
       String file = in.has(EACH_LINE) ? in.text(EACH_LINE) : "-";
-      return new Entries(run, file).read().stream().map(List::of).toList();
+      return new EntryList(run, file).read().stream().map(List::of).toList();
     }
 
     private List<List<String>> chunks(List<List<String>> values) {
@@ -220,7 +220,7 @@ record SubmittedTasks(
         cores += takes ? node.number("cores") : 0;
       }
       String each = in.text(CORES);
-      int room = (int) (cores / (each == null ? 1 : Submit.number(each)));
+      int room = (int) (cores / (each == null ? 1 : SubmitCommand.number(each)));
       int bound = in.has(ARRAY) ? parse(numbers(1)).atOnce() : 0;
       return bound == 0 ? room : Math.min(room, bound);
     }

@@ -5,7 +5,7 @@ import dev.mosey.protocol.job.DirectoryMarker;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.tools.Caller;
-import dev.mosey.tools.client.Answer;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,8 +90,8 @@ public final class WorkingDirectory {
    *
    * @param send sends the current content of {@code body}
    */
-  public static Answer submit(JsonValue.Members body, Supplier<Answer> send) {
-    Answer answer = send.get();
+  public static Response submit(JsonValue.Members body, Supplier<Response> send) {
+    Response answer = send.get();
     if (answer.status() == BAD_REQUEST && body.all().remove(ID) != null) {
       // An older node rejects the field, and cannot check directories.
       return send.get();

@@ -2,7 +2,7 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.text.FileTrouble;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -25,7 +25,7 @@ record CheckpointFile(String name, String id) {
   private static final int BYTES_MOST = 1024;
 
   /** Takes the first free one of FILE.1, FILE.2, ... before there is a job that could be lost. */
-  static CheckpointFile create(Run run, String stem, Supplier<String> submit) {
+  static CheckpointFile create(CommandContext run, String stem, Supplier<String> submit) {
     for (int number = 1; ; number++) {
       String name = stem + "." + number;
       Path file = run.caller().file(name);
@@ -53,7 +53,7 @@ record CheckpointFile(String name, String id) {
   }
 
   /** The file of this name, or the last of FILE.1, FILE.2, ...; null if that is no such file. */
-  static CheckpointFile find(Run run, String typed) {
+  static CheckpointFile find(CommandContext run, String typed) {
     CheckpointFile named = read(run, typed);
     if (named != null) {
       return named;
@@ -65,7 +65,7 @@ record CheckpointFile(String name, String id) {
     return read(run, typed + "." + last);
   }
 
-  private static CheckpointFile read(Run run, String name) {
+  private static CheckpointFile read(CommandContext run, String name) {
     Path file = run.caller().file(name);
     try {
       if (!Files.isRegularFile(file) || Files.size(file) > BYTES_MOST) {

@@ -2,8 +2,8 @@ package dev.mosey.tools.run;
 
 import dev.mosey.protocol.option.Common;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.GivenFile;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.FileArgument;
 import dev.mosey.tools.Signals;
 import dev.mosey.tools.client.Client;
 import java.io.IOException;
@@ -27,12 +27,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class CommandFile {
   private static final int STATUS_MOST = 255;
 
-  private final Run run;
-  private final Wish wish;
+  private final CommandContext run;
+  private final RunRequest wish;
   private final Path file;
   private final Path failures;
   private final AtomicInteger failed = new AtomicInteger();
-  private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
+  private final Set<AttachedSession> sessions = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
   /**
@@ -40,9 +40,9 @@ final class CommandFile {
    *
    * @param names {@code FILE[,FAILED]}
    */
-  CommandFile(Run run, boolean queued, String names) {
+  CommandFile(CommandContext run, boolean queued, String names) {
     this.run = run;
-    this.wish = new Wish(run, queued);
+    this.wish = new RunRequest(run, queued);
     int comma = names.lastIndexOf(',');
     this.file = run.caller().file(comma < 0 ? names : names.substring(0, comma));
     this.failures = comma < 0 ? null : run.caller().file(names.substring(comma + 1));
@@ -77,7 +77,7 @@ final class CommandFile {
 
   private List<String> lines() {
     try {
-      return new GivenFile(run.caller(), file.toString())
+      return new FileArgument(run.caller(), file.toString())
           .lines("give a text file with one shell command per line").stream()
               .filter(line -> !line.isBlank() && !line.strip().startsWith("#"))
               .toList();
@@ -105,8 +105,8 @@ final class CommandFile {
   private boolean succeeds(String line) {
     try (Client client = Client.of(run.caller(), run.in().text(Common.NODE), run.keys())) {
       String id = Mosrun.submit(run, client, wish.body(List.of("/bin/sh", "-c", line)));
-      Session session =
-          new Session(
+      AttachedSession session =
+          new AttachedSession(
               client,
               id,
               InputStream.nullInputStream(),

@@ -10,14 +10,14 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.Signals;
 import dev.mosey.tools.Tty;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.node.Migrate;
-import dev.mosey.tools.queue.Ids;
+import dev.mosey.tools.queue.JobIds;
 import dev.mosey.tools.queue.Mosq;
 import dev.mosey.tools.queue.WorkingDirectory;
 import java.io.InputStream;
@@ -43,7 +43,7 @@ public final class Mosrun {
   private Mosrun() {}
 
   /** The model of {@code mosrun}. */
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return model("mosrun", "Run a program on the best node as if it were local")
         .details(
             "The program inherits your stdin, environment, umask, soft limits and working"
@@ -83,7 +83,7 @@ public final class Mosrun {
   }
 
   /** The model of {@code mosenv}. */
-  public static Command<Run> withEnvironment() {
+  public static Command<CommandContext> withEnvironment() {
     return model("mosenv", "Run a program like mosrun (MOSIX alias)")
         .details(
             "In MOSIX, mosrun was setuid and lost variables such as LD_LIBRARY_PATH, which mosenv"
@@ -93,7 +93,7 @@ public final class Mosrun {
   }
 
   /** The model of {@code mosqueue}. */
-  public static Command<Run> queued() {
+  public static Command<CommandContext> queued() {
     return model("mosqueue", "Queue a program and run it like 'mosrun -q'")
         .details(
             "The program waits in the queue until a node has free capacity. Use mosq to list or"
@@ -101,8 +101,8 @@ public final class Mosrun {
         .does(run -> run(run, true));
   }
 
-  private static Command<Run> model(String name, String summary) {
-    return Run.command(name, summary)
+  private static Command<CommandContext> model(String name, String summary) {
+    return CommandContext.command(name, summary)
         .operands(
             Operand.any(
                 "COMMAND", Values.COMMAND, "Program to run and its arguments, passed unchanged."))
@@ -123,7 +123,7 @@ public final class Mosrun {
   }
 
   /** MOSIX's commands about a checkpoint, which here belongs to its process and has its id. */
-  private static int checkpoint(Run run, Option option) {
+  private static int checkpoint(CommandContext run, Option option) {
     CheckpointFile file = CheckpointFile.find(run, run.in().text(option));
     String id = file == null ? run.in().text(option) : file.id();
     if (!run.in().operands().isEmpty()) {
@@ -133,7 +133,7 @@ public final class Mosrun {
     }
     boolean goesOn = option.equals(CONTINUE);
     if (goesOn && file != null) {
-      return new Checkpointed(run).resume(file);
+      return new CheckpointedRun(run).resume(file);
     }
     List<String> words = new ArrayList<>(goesOn ? List.of(id, "continue") : List.of("show", id));
     for (Option common : List.of(Common.NODE, Common.KEY_DIR, Common.OUTPUT)) {
@@ -144,8 +144,8 @@ public final class Mosrun {
     if (run.in().has(Common.JSON)) {
       words.add(Common.JSON.name());
     }
-    Parsed<Run> other = Parser.parse(goesOn ? Migrate.command() : Mosq.command(), words);
-    try (Run instead = new Run(other, run.caller())) {
+    Parsed<CommandContext> other = Parser.parse(goesOn ? Migrate.command() : Mosq.command(), words);
+    try (CommandContext instead = new CommandContext(other, run.caller())) {
       return other.command().action().applyAsInt(instead);
     } catch (Failure failed) {
       if (file != null || !Set.of("usage", "not_found").contains(failed.code())) {
@@ -157,7 +157,7 @@ public final class Mosrun {
   }
 
   /** {@code mosq exec ID -- COMMAND}: a program beside a process that runs. */
-  public static int beside(Run run) {
+  public static int beside(CommandContext run) {
     List<String> words = new ArrayList<>(List.of(BESIDE.name() + "=" + run.in().operand()));
     for (Option common : List.of(Common.NODE, Common.KEY_DIR)) {
       if (run.in().has(common)) {
@@ -167,18 +167,18 @@ public final class Mosrun {
     List<String> command = run.in().operands().subList(1, run.in().operands().size());
     words.add("--");
     words.addAll(command.getFirst().equals("--") ? command.subList(1, command.size()) : command);
-    try (Run other = new Run(Parser.parse(command(), words), run.caller())) {
+    try (CommandContext other = new CommandContext(Parser.parse(command(), words), run.caller())) {
       return run(other, false);
     }
   }
 
-  private static int run(Run run, boolean queued) {
+  private static int run(CommandContext run, boolean queued) {
     for (Option option : List.of(CONTINUE, INSPECT)) {
       if (run.in().has(option)) {
         return checkpoint(run, option);
       }
     }
-    Checkpointed checkpointed = new Checkpointed(run);
+    CheckpointedRun checkpointed = new CheckpointedRun(run);
     boolean isCheckpointed = checkpointed.applies();
     if (run.in().has(LINES)) {
       if (run.in().operands().size() != 1) {
@@ -200,16 +200,16 @@ public final class Mosrun {
                   + " gzip -9 data'");
     }
     if (isCheckpointed) {
-      return checkpointed.start(new Wish(run, queued));
+      return checkpointed.start(new RunRequest(run, queued));
     }
     // Before the program can be there: else a signal might end this process and not the program.
-    CompletableFuture<Session> signals = listen(run);
+    CompletableFuture<AttachedSession> signals = listen(run);
     String id =
         joins
-            ? Ids.one(run, run.in().text(ATTACH))
-            : submit(run, run.client(), new Wish(run, queued).checked(run.in().operands()));
-    Session session =
-        new Session(
+            ? JobIds.one(run, run.in().text(ATTACH))
+            : submit(run, run.client(), new RunRequest(run, queued).checked(run.in().operands()));
+    AttachedSession session =
+        new AttachedSession(
             run.client(),
             id,
             input(run),
@@ -228,8 +228,8 @@ public final class Mosrun {
   }
 
   /** Signals go to the session; the first that comes before it is there waits for it. */
-  private static CompletableFuture<Session> listen(Run run) {
-    CompletableFuture<Session> session = new CompletableFuture<>();
+  private static CompletableFuture<AttachedSession> listen(CommandContext run) {
+    CompletableFuture<AttachedSession> session = new CompletableFuture<>();
     AtomicInteger early = new AtomicInteger();
     run.caller()
         .signals()
@@ -252,20 +252,20 @@ public final class Mosrun {
   }
 
   /** This very process would be stopped for reading from a terminal that is another's now. */
-  private static InputStream input(Run run) {
+  private static InputStream input(CommandContext run) {
     Signals signals = run.caller().signals();
     boolean stops =
         signals.isOwn() && run.caller().terminal().in() && !signals.terminal().isInForeground();
     return stops || run.in().has(NO_INPUT) ? InputStream.nullInputStream() : run.caller().in();
   }
 
-  private static Tty terminal(Run run) {
+  private static Tty terminal(CommandContext run) {
     boolean here = run.caller().terminal().in() && run.caller().terminal().out();
     return here && !run.in().has(NO_TERMINAL) ? run.caller().signals().terminal() : null;
   }
 
   /** Gives a program to the cluster; its id. A repetition is told by the key. */
-  static String submit(Run run, Client client, JsonValue.Members body) {
+  static String submit(CommandContext run, Client client, JsonValue.Members body) {
     byte[] random = new byte[KEY_BYTES];
     new SecureRandom().nextBytes(random);
     String key = HexFormat.of().formatHex(random);
@@ -283,7 +283,8 @@ public final class Mosrun {
   }
 
   /** Nothing happens, and whoever typed it can't see why. */
-  private static void sayWhyItWaits(Run run, String id, Session session, boolean queued) {
+  private static void sayWhyItWaits(
+      CommandContext run, String id, AttachedSession session, boolean queued) {
     try (Client other = session.another()) {
       String why = run.local(delay(other.ask(Request.get("/jobs/" + id + "/why")).json(), queued));
       if (why != null && !session.hasBegun()) {
@@ -316,7 +317,7 @@ public final class Mosrun {
   }
 
   /** The exit status for how it ended; says why when that was not the program's doing. */
-  static int status(Run run, String id, Session.End end) {
+  static int status(CommandContext run, String id, AttachedSession.End end) {
     if (end.why() != null) {
       run.note(id + ": " + end.why());
     }

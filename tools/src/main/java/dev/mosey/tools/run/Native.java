@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -21,8 +21,8 @@ public final class Native {
 
   private Native() {}
 
-  public static Command<Run> command() {
-    return Run.command("native", "Run a program locally, even inside mosrun")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("native", "Run a program locally, even inside mosrun")
         .alias("mosnative")
         .details(
             "The program runs on the current node and is not submitted as a job. The options of an"
@@ -40,14 +40,14 @@ public final class Native {
         .does(Native::run);
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     ProcessBuilder builder =
         new ProcessBuilder(run.in().operands())
             .directory(run.caller().directory().toFile())
             .inheritIO();
     builder.environment().clear();
     builder.environment().putAll(run.caller().environment());
-    builder.environment().remove(Wish.OUTER);
+    builder.environment().remove(RunRequest.OUTER);
     try {
       return builder.start().waitFor();
     } catch (IOException refused) {

@@ -81,7 +81,7 @@ public final class ToolServer implements AutoCloseable {
   private void talk(SocketChannel channel) {
     try (channel) {
       if (channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName().equals(owner)) {
-        new Conversation(channel, place).run();
+        new FrontConnection(channel, place).run();
       }
     } catch (IOException | RuntimeException gone) {
       // The front falls back, or has gone away: there is nobody to tell.

@@ -3,7 +3,7 @@ package dev.mosey.tools.service;
 import dev.mosey.protocol.job.Cause;
 import dev.mosey.protocol.key.RunNote;
 import dev.mosey.protocol.option.Failure;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.CallerKeys;
 import dev.mosey.tools.client.Client;
 import dev.mosey.tools.client.Request;
@@ -29,11 +29,11 @@ final class Daemons {
   private static final long END_NANOS = 15_000_000_000L;
   private static final long LEAVES_NANOS = 3_000_000_000L;
 
-  private final Run run;
-  private final Nodes nodes;
+  private final CommandContext run;
+  private final LocalNodeSettings nodes;
   private final boolean joins;
 
-  Daemons(Run run, Nodes nodes) {
+  Daemons(CommandContext run, LocalNodeSettings nodes) {
     this.run = run;
     this.joins = run.in().command().name().equals("join");
     this.nodes = nodes;
@@ -75,7 +75,7 @@ final class Daemons {
   }
 
   /** Starts one in the background, in a session of its own, so that no terminal ends it. */
-  Started start(Nodes.Recorded node) {
+  Started start(LocalNodeSettings.Recorded node) {
     Path log = nodes.log(node.name());
     List<String> command = new ArrayList<>();
     Path setsid = onPath("setsid", run.caller().variable("PATH"), null);
@@ -193,7 +193,7 @@ final class Daemons {
     DaemonError obstacle = joinObstacle(name);
     List<String> down =
         nodes.all().stream()
-            .map(Nodes.Recorded::name)
+            .map(LocalNodeSettings.Recorded::name)
             .filter(other -> running(other) == null && starting(other) == null)
             .toList();
     if (2 * down.size() < nodes.all().size()) {

@@ -4,7 +4,7 @@ import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import java.util.List;
 
 /** {@code mosixd}: the user's own nodes on this machine. */
@@ -40,7 +40,7 @@ public final class Mosixd {
   private Mosixd() {}
 
   /** {@code qmd}: a node that only queues. */
-  public static Command<Run> queuer() {
+  public static Command<CommandContext> queuer() {
     return role(
         "qmd",
         "home",
@@ -51,7 +51,7 @@ public final class Mosixd {
   }
 
   /** {@code remoted}: a node that only hosts guests. */
-  public static Command<Run> guestHost() {
+  public static Command<CommandContext> guestHost() {
     return role(
         "remoted",
         "host",
@@ -61,11 +61,12 @@ public final class Mosixd {
             + " becomes unavailable when it leaves.");
   }
 
-  private static Command<Run> role(String name, String role, String summary, String details) {
-    return Run.command(name, summary)
+  private static Command<CommandContext> role(
+      String name, String role, String summary, String details) {
+    return CommandContext.command(name, summary)
         .verbs(
             List.of(
-                Run.command("start", summary)
+                CommandContext.command("start", summary)
                     .details(
                         details,
                         "This command is equivalent to 'mosixd start -- --role "
@@ -78,15 +79,15 @@ public final class Mosixd {
                         Operand.any("OPTION", Values.ANY, "An option to pass to mosd, after --."))
                     .options(FRESH, NAME, HOST, SEED, SLOTS, PATIENCE)
                     .examples(name + " start", name + " start --seed 10.0.0.5:17355")
-                    .does(run -> Service.startAs(run, role))))
+                    .does(run -> ServiceCommands.startAs(run, role))))
         .examples(name + " start", "mosixd status");
   }
 
-  public static Command<Run> command() {
-    return Run.command("mosixd", "Start, stop and list your nodes on this machine")
+  public static Command<CommandContext> command() {
+    return CommandContext.command("mosixd", "Start, stop and list your nodes on this machine")
         .verbs(
             List.of(
-                Run.command("start", "Start your nodes and wait until they are ready")
+                CommandContext.command("start", "Start your nodes and wait until they are ready")
                     .details(
                         "Nodes that are already running are left unchanged. Each node's options are"
                             + " saved, and the next start brings the node back with the same"
@@ -107,28 +108,28 @@ public final class Mosixd {
                         "mosixd start --local 3",
                         "mosixd start beta",
                         "mosixd start --host 10.0.0.5 -- --label fast")
-                    .does(Service::start),
-                Run.command("status", "Show which of your nodes are running")
+                    .does(ServiceCommands::start),
+                CommandContext.command("status", "Show which of your nodes are running")
                     .operands(NODES)
                     .exits(
                         "0:all listed nodes are up",
                         "1:a node is not up, or no node has been started",
                         "2:usage error")
                     .examples("mosixd status")
-                    .does(Service::status),
-                Run.command("stop", "Drain and stop your nodes")
+                    .does(ServiceCommands::status),
+                CommandContext.command("stop", "Drain and stop your nodes")
                     .details(
                         "Running tasks are migrated, checkpointed or terminated before the daemon"
                             + " exits.")
                     .operands(NODES)
                     .options(PATIENCE)
                     .examples("mosixd stop", "mosixd stop gamma")
-                    .does(Service::stop),
-                Run.command("restart", "Restart your nodes; running commands continue")
+                    .does(ServiceCommands::stop),
+                CommandContext.command("restart", "Restart your nodes; running commands continue")
                     .operands(NODES)
                     .options(PATIENCE)
                     .examples("mosixd restart beta")
-                    .does(Restart::run)))
+                    .does(RestartCommand::run)))
         .examples("mosixd start --local 3", "mosixd status", "mosixd stop");
   }
 }

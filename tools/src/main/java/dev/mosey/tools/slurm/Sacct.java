@@ -3,7 +3,7 @@ package dev.mosey.tools.slurm;
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.slurm.SlurmFields.Column;
 import dev.mosey.tools.slurm.SlurmJob.State;
@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 
 /** {@code sacct}. */
 public final class Sacct {
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "sacct",
           false,
           "j,jobs: u,user: uid: name: s,state: S,starttime: E,endtime: o,format: X,allocations"
@@ -42,7 +42,7 @@ public final class Sacct {
 
   private Sacct() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.of("sacct", "Show job accounting data (Slurm-compatible)", WORDS, Sacct::run)
         .details(
             "sacct lists current and finished jobs, by default your own since midnight. Finished"
@@ -92,7 +92,7 @@ public final class Sacct {
     };
   }
 
-  private static int run(Run run, SlurmWords.Read read) {
+  private static int run(CommandContext run, SlurmArguments.Read read) {
     boolean parsable = read.has("parsable") || read.has("parsable2");
     List<Column> columns = columns(read, parsable);
     List<String> names = columns.stream().map(Column::name).toList();
@@ -121,13 +121,14 @@ public final class Sacct {
     return 0;
   }
 
-  private static void print(Run run, SlurmWords.Read read, List<String> cells, String delimiter) {
+  private static void print(
+      CommandContext run, SlurmArguments.Read read, List<String> cells, String delimiter) {
     boolean parsable = read.has("parsable") || read.has("parsable2");
     String line = String.join(parsable ? delimiter : " ", cells);
     run.out().println(line + (read.has("parsable") ? delimiter : parsable ? "" : " "));
   }
 
-  private static String query(Run run, SlurmWords.Read read) {
+  private static String query(CommandContext run, SlurmArguments.Read read) {
     StringBuilder query = new StringBuilder("&");
     String user = read.has("user") ? read.text("user") : read.text("uid");
     boolean all = read.has("allusers") || user != null && user.isEmpty();
@@ -176,7 +177,7 @@ public final class Sacct {
     }
   }
 
-  private static List<Column> columns(SlurmWords.Read read, boolean parsable) {
+  private static List<Column> columns(SlurmArguments.Read read, boolean parsable) {
     String format = read.has("format") ? read.text("format") : read.has("brief") ? BRIEF : USUAL;
     List<Column> columns = new ArrayList<>();
     for (String each : format.split(",")) {

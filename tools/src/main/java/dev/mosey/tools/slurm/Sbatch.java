@@ -8,9 +8,9 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Parser;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.Caller;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.queue.Mosq;
-import dev.mosey.tools.queue.Submit;
+import dev.mosey.tools.queue.SubmitCommand;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +26,7 @@ public final class Sbatch {
 
   private Sbatch() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.model(NAME, "Submit a batch script (Slurm-compatible)")
         .details(
             "sbatch submits SCRIPT as a Mosey job and prints its numeric job ID, which all Mosey"
@@ -153,7 +153,7 @@ public final class Sbatch {
     };
   }
 
-  private static int run(Run run) {
+  private static int run(CommandContext run) {
     SbatchOptions options = new SbatchOptions();
     List<String> operands = options.read(run.in().operands());
     if (SlurmTool.answersItself(run, options.all())) {
@@ -165,11 +165,12 @@ public final class Sbatch {
         wraps ? "wrap" : script.equals("-") ? NAME : Path.of(script).getFileName().toString());
     List<String> words = new ArrayList<>(List.of("submit", "--script", script, "--"));
     words.addAll(operands.isEmpty() || wraps ? operands : operands.subList(1, operands.size()));
-    Command<Run> tool =
-        Run.command(NAME, "")
+    Command<CommandContext> tool =
+        CommandContext.command(NAME, "")
             .verbs(Mosq.command().verbs().subList(0, 1)); // by whose name it speaks
-    try (Run submit = new Run(Parser.parse(tool, words), caller(run.caller(), options))) {
-      return Submit.script(submit, options, id -> say(run, options, id));
+    try (CommandContext submit =
+        new CommandContext(Parser.parse(tool, words), caller(run.caller(), options))) {
+      return SubmitCommand.script(submit, options, id -> say(run, options, id));
     }
   }
 
@@ -193,7 +194,7 @@ public final class Sbatch {
         typed.signals());
   }
 
-  private static void say(Run run, SbatchOptions options, String id) {
+  private static void say(CommandContext run, SbatchOptions options, String id) {
     if (options.has("quiet")) {
       return;
     }

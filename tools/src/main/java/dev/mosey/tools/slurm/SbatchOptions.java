@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * a cluster with accounts needs is passed over, and said once.
  */
 public final class SbatchOptions {
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "sbatch",
           true,
           "J,job-name: o,output: e,error: i,input: n,ntasks: N,nodes: c,cpus-per-task: mem:"
@@ -72,7 +72,7 @@ public final class SbatchOptions {
    * @throws Failure wrong usage
    */
   public List<String> read(List<String> words) {
-    SlurmWords.Read read = WORDS.read(words);
+    SlurmArguments.Read read = WORDS.read(words);
     for (String name : read.options().keySet()) {
       if (REFUSED.contains(name)) {
         throw Failure.usage(
@@ -148,8 +148,8 @@ public final class SbatchOptions {
     return words;
   }
 
-  SlurmWords.Read all() {
-    return new SlurmWords.Read(given, List.of());
+  SlurmArguments.Read all() {
+    return new SlurmArguments.Read(given, List.of());
   }
 
   /** What sbatch has where nobody has said it: the name of its script, and a file of output. */

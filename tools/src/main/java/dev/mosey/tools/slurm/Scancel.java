@@ -5,10 +5,10 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
-import dev.mosey.tools.client.Answer;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
+import dev.mosey.tools.client.Response;
 import dev.mosey.tools.json.JsonValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 
 /** {@code scancel}. */
 public final class Scancel {
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "scancel",
           false,
           "s,signal: b,batch f,full u,user: me n,name: jobname: t,state: p,partition: A,account:"
@@ -26,7 +26,7 @@ public final class Scancel {
 
   private Scancel() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.of("scancel", "Cancel or signal jobs (Slurm-compatible)", WORDS, Scancel::run)
         .details(
             "scancel cancels the given jobs, or sends them a signal with --signal. A job that has"
@@ -65,7 +65,7 @@ public final class Scancel {
     };
   }
 
-  private static int run(Run run, SlurmWords.Read read) {
+  private static int run(CommandContext run, SlurmArguments.Read read) {
     List<String> ids = SlurmJobs.ids(read.operands());
     boolean chosen =
         Stream.of("user", "me", "name", "jobname", "state", "partition").anyMatch(read::has);
@@ -85,7 +85,7 @@ public final class Scancel {
             : null;
     int status = 0;
     for (String id : ids) {
-      Answer answer = run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body));
+      Response answer = run.client().ask(Request.send("POST", "/jobs/" + id + "/" + verb, body));
       boolean over = !answer.ok() && answer.failure().code().equals("ended");
       if (!answer.ok() && !over) {
         status = Failure.REFUSED;
@@ -95,7 +95,7 @@ public final class Scancel {
     return status;
   }
 
-  private static List<String> listed(Run run, SlurmWords.Read read) {
+  private static List<String> listed(CommandContext run, SlurmArguments.Read read) {
     StringBuilder query = new StringBuilder("/jobs?scope=cluster&");
     if (read.has("user")) {
       Pages.add(query, "user", read.text("user"));

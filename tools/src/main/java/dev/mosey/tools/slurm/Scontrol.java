@@ -5,7 +5,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /** {@code scontrol}: what scripts ask of it, and the verbs for jobs that have an equal. */
 public final class Scontrol {
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "scontrol",
           false,
           "o,oneliner d,details dd a,all M,clusters: Q,quiet v,verbose h,help usage V,version");
@@ -25,7 +25,7 @@ public final class Scontrol {
 
   private Scontrol() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.of(
             "scontrol", "Show and control jobs (Slurm-compatible)", WORDS, Scontrol::run)
         .details(
@@ -57,7 +57,7 @@ public final class Scontrol {
             "scontrol show hostnames 'n[1-3]'");
   }
 
-  private static int run(Run run, SlurmWords.Read read) {
+  private static int run(CommandContext run, SlurmArguments.Read read) {
     List<String> words = read.operands();
     String verb = words.isEmpty() ? "" : words.getFirst();
     List<String> rest = words.isEmpty() ? words : words.subList(1, words.size());
@@ -79,7 +79,7 @@ public final class Scontrol {
     };
   }
 
-  private static int steer(Run run, String verb, JsonValue body, List<String> typed) {
+  private static int steer(CommandContext run, String verb, JsonValue body, List<String> typed) {
     List<String> ids = SlurmJobs.ids(typed);
     if (ids.isEmpty()) {
       throw Failure.usage("no job ID given", "run 'squeue' to see job IDs");
@@ -89,7 +89,7 @@ public final class Scontrol {
     return 0;
   }
 
-  private static int show(Run run, SlurmWords.Read read, List<String> what) {
+  private static int show(CommandContext run, SlurmArguments.Read read, List<String> what) {
     String kind = what.isEmpty() ? "" : what.getFirst();
     List<String> rest = what.isEmpty() ? what : what.subList(1, what.size());
     switch (kind) {
@@ -128,7 +128,7 @@ public final class Scontrol {
     return 0;
   }
 
-  private static void showJobs(Run run, SlurmWords.Read read, List<String> typed) {
+  private static void showJobs(CommandContext run, SlurmArguments.Read read, List<String> typed) {
     SlurmJobs jobs = new SlurmJobs(run, true);
     List<SlurmJob> found = typed.isEmpty() ? jobs.listed("") : jobs.named(typed);
     if (found.isEmpty() && !typed.isEmpty()) {

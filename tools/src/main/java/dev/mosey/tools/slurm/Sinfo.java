@@ -2,7 +2,7 @@ package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.option.Command;
 import dev.mosey.protocol.option.Option;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.slurm.SlurmFields.Column;
 import java.util.ArrayList;
@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 
 /** {@code sinfo}. */
 public final class Sinfo {
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "sinfo",
           false,
           "N,Node o,format: O,Format: h,noheader l,long s,summarize p,partition: n,nodes: t,states:"
@@ -29,7 +29,7 @@ public final class Sinfo {
 
   private Sinfo() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.of("sinfo", "List partitions and nodes (Slurm-compatible)", WORDS, Sinfo::run)
         .details(
             "sinfo prints one row for each partition and node state. The default partition 'mosey'"
@@ -64,7 +64,7 @@ public final class Sinfo {
     };
   }
 
-  private static int run(Run run, SlurmWords.Read read) {
+  private static int run(CommandContext run, SlurmArguments.Read read) {
     Partitions partitions = Partitions.read(run.client());
     String format = read.has("format") ? read.text("format") : read.has("Node") ? BY_NODE : USUAL;
     List<Column> columns = new ArrayList<>();
@@ -102,14 +102,14 @@ public final class Sinfo {
     return 0;
   }
 
-  private static boolean isMeant(SlurmWords.Read read, JsonValue node) {
+  private static boolean isMeant(SlurmArguments.Read read, JsonValue node) {
     boolean named =
         !read.has("nodes") || Scontrol.hostNames(read.text("nodes")).contains(node.text("name"));
     String states = read.has("states") ? read.text("states").toLowerCase(Locale.ROOT) : "all";
     return named && (states.equals("all") || List.of(states.split(",")).contains(state(node)));
   }
 
-  private static void print(Run run, List<String> cells) {
+  private static void print(CommandContext run, List<String> cells) {
     run.out().println(String.join("", cells).stripTrailing());
   }
 

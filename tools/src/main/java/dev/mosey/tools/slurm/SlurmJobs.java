@@ -1,7 +1,7 @@
 package dev.mosey.tools.slurm;
 
 import dev.mosey.protocol.job.ArraySpec;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.json.JsonValue;
@@ -21,11 +21,11 @@ public final class SlurmJobs {
   private static final Pattern ID =
       Pattern.compile("([^_\\[\\]]+?)(?:_\\[?([\\d,:-]+)(?:%\\d+)?]?)?(?:\\.(?:batch|extern))?");
 
-  private final Run run;
+  private final CommandContext run;
   private final boolean wantsDetails;
 
   /** Jobs; {@code wantsDetails}: more is wanted of each task than its state. */
-  SlurmJobs(Run run, boolean wantsDetails) {
+  SlurmJobs(CommandContext run, boolean wantsDetails) {
     this.run = run;
     this.wantsDetails = wantsDetails;
   }

@@ -7,8 +7,8 @@ import dev.mosey.protocol.option.Help;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Parsed;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
-import dev.mosey.tools.queue.Steer;
+import dev.mosey.tools.CommandContext;
+import dev.mosey.tools.queue.JobControlCommands;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntBiFunction;
@@ -24,8 +24,11 @@ final class SlurmTool {
   private SlurmTool() {}
 
   /** A command whose options are Slurm's. */
-  static Command<Run> of(
-      String name, String summary, SlurmWords words, ToIntBiFunction<Run, SlurmWords.Read> does) {
+  static Command<CommandContext> of(
+      String name,
+      String summary,
+      SlurmArguments words,
+      ToIntBiFunction<CommandContext, SlurmArguments.Read> does) {
     return model(name, summary).does(run -> run(run, words, does));
   }
 
@@ -33,8 +36,8 @@ final class SlurmTool {
    * The same for a command that parses its own arguments. Every argument reaches the action as an
    * operand, so options and operands that are added to this model only appear in the help.
    */
-  static Command<Run> model(String name, String summary) {
-    return Run.command(name, summary)
+  static Command<CommandContext> model(String name, String summary) {
+    return CommandContext.command(name, summary)
         .common(List.of(Common.HELP, Common.VERSION))
         .operands(Operand.any("ARG", Values.ANY, "Accepted and ignored."))
         .takesWithDash(word -> true);
@@ -43,7 +46,7 @@ final class SlurmTool {
   /** Parses a signal name or number; {@code example} shows valid usage in the error's hint. */
   static int signalNumber(String typed, String example) {
     try {
-      return Steer.signalNumber(typed);
+      return JobControlCommands.signalNumber(typed);
     } catch (Failure invalid) {
       throw Failure.usage(
           "invalid signal '" + typed + "' for --signal",
@@ -51,17 +54,20 @@ final class SlurmTool {
     }
   }
 
-  private static int run(Run run, SlurmWords words, ToIntBiFunction<Run, SlurmWords.Read> does) {
-    SlurmWords.Read read = words.read(run.in().operands());
+  private static int run(
+      CommandContext run,
+      SlurmArguments words,
+      ToIntBiFunction<CommandContext, SlurmArguments.Read> does) {
+    SlurmArguments.Read read = words.read(run.in().operands());
     return answersItself(run, read) ? 0 : does.applyAsInt(run, read);
   }
 
   /** Whether nothing more was wanted than help or the version. */
-  static boolean answersItself(Run run, SlurmWords.Read read) {
+  static boolean answersItself(CommandContext run, SlurmArguments.Read read) {
     if (!read.has("help") && !read.has("usage") && !read.has("version")) {
       return false;
     }
-    Command<Run> tool = run.in().tool();
+    Command<CommandContext> tool = run.in().tool();
     // Programs look for Slurm's name in it.
     run.out()
         .print(

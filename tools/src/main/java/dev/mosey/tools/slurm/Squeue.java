@@ -5,7 +5,7 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.protocol.option.Operand;
 import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.client.Pages;
 import dev.mosey.tools.slurm.SlurmFields.Column;
 import dev.mosey.tools.slurm.SlurmJob.State;
@@ -26,8 +26,8 @@ public final class Squeue {
   /** How long what has ended is shown where all states are wanted. */
   static final Duration ENDED_SHOWN = Duration.ofHours(1);
 
-  private static final SlurmWords WORDS =
-      new SlurmWords(
+  private static final SlurmArguments WORDS =
+      new SlurmArguments(
           "squeue",
           false,
           "j,jobs:: u,user: me n,name: t,states: o,format: O,Format: h,noheader l,long r,array"
@@ -75,7 +75,7 @@ public final class Squeue {
 
   private Squeue() {}
 
-  public static Command<Run> command() {
+  public static Command<CommandContext> command() {
     return SlurmTool.of("squeue", "List jobs in the queue (Slurm-compatible)", WORDS, Squeue::run)
         .details(
             "squeue lists the pending, running and suspended jobs of all users in the cluster."
@@ -119,7 +119,7 @@ public final class Squeue {
     };
   }
 
-  private static int run(Run run, SlurmWords.Read read) {
+  private static int run(CommandContext run, SlurmArguments.Read read) {
     List<Column> columns = columns(read);
     List<String> names = columns.stream().map(Column::name).toList();
     Set<State> states = states(read.text("states"));
@@ -144,11 +144,11 @@ public final class Squeue {
     return 0;
   }
 
-  private static void print(Run run, List<String> cells) {
+  private static void print(CommandContext run, List<String> cells) {
     run.out().println(String.join("", cells).stripTrailing());
   }
 
-  private static String query(Run run, SlurmWords.Read read, Set<State> states) {
+  private static String query(CommandContext run, SlurmArguments.Read read, Set<State> states) {
     StringBuilder query = new StringBuilder("&");
     String user = user(run, read);
     Pages.add(query, "user", user == null || user.contains(",") ? null : user);
@@ -159,11 +159,11 @@ public final class Squeue {
     return query.substring(0, query.length() - 1);
   }
 
-  private static String user(Run run, SlurmWords.Read read) {
+  private static String user(CommandContext run, SlurmArguments.Read read) {
     return read.has("me") ? run.caller().variable("USER") : read.text("user");
   }
 
-  private static boolean isMeant(SlurmWords.Read read, SlurmJob job, Run run) {
+  private static boolean isMeant(SlurmArguments.Read read, SlurmJob job, CommandContext run) {
     String user = user(run, read);
     boolean named = !read.has("name") || List.of(read.text("name").split(",")).contains(job.name());
     return named
@@ -190,7 +190,7 @@ public final class Squeue {
     return states;
   }
 
-  private static List<Column> columns(SlurmWords.Read read) {
+  private static List<Column> columns(SlurmArguments.Read read) {
     List<Column> columns = new ArrayList<>();
     if (read.has("Format")) {
       Matcher named = NAMED.matcher(read.text("Format"));

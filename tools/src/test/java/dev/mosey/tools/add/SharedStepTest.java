@@ -15,9 +15,10 @@ class SharedStepTest {
       new HashMap<>(Map.of("user", "0", "systemd", "yes", "version", "moskey of Mosey 0.2"));
 
   private AddStep step(boolean replaces) {
-    Here here =
-        new Here(new Installation(Path.of("mosey"), "0.2"), "ours", Set.of("pc0"), replaces, true);
-    return AddStep.of(new There(said), here, Destination.parse("ann@pc1"));
+    LocalMachine here =
+        new LocalMachine(
+            new Installation(Path.of("mosey"), "0.2"), "ours", Set.of("pc0"), replaces, true);
+    return AddStep.of(new RemoteMachine(said), here, SshDestination.parse("ann@pc1"));
   }
 
   @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.Typist;
 import dev.mosey.tools.Typist.Seen;
-import dev.mosey.tools.service.Nodes;
+import dev.mosey.tools.service.LocalNodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,7 +119,7 @@ class SetpeTest {
     answers(HAS_TWO.replace("\"set\":true", "\"set\":true,\"variable\":\"MOSD_SEED\""));
     Path state = Files.createDirectories(directory.resolve(".local/state/mosey"));
     Files.writeString(
-        Nodes.file(state),
+        LocalNodeSettings.file(state),
         "{\"nodes\":[{\"name\":\"alpha\",\"port\":1,\"http_port\":2,\"seeds\":[],\"more\":[]},"
             + "{\"name\":\"beta\",\"port\":3,\"http_port\":4,\"seeds\":[\"x:1\"],\"more\":[]}]}");
     assertThat(typist.types("setpe -w a:1 b:2").err())

@@ -69,7 +69,7 @@ final class MonSamples {
           """);
 
   /** Three nodes: one loaded, one blocked with a frozen process, one that does not answer. */
-  static ClusterAnswer three() {
+  static ClusterSnapshot three() {
     JsonValue blocked =
         json(
             node("beta", 0.5, 1.3, 1, 7800)
@@ -77,7 +77,7 @@ final class MonSamples {
                 .replace("\"mode\":\"open\"", "\"mode\":\"blocked\""));
     JsonValue away =
         json("{'name':'gamma','state':'away','away':'2030-01-01T11:30:00Z','age_seconds':1800}");
-    return new ClusterAnswer(
+    return new ClusterSnapshot(
         AT,
         "alpha",
         List.of(node("alpha", 2.25, 1, 4, 2048), blocked, away),
@@ -91,7 +91,7 @@ final class MonSamples {
   }
 
   /** Many nodes, each with work. */
-  static ClusterAnswer fleet(int count) {
+  static ClusterSnapshot fleet(int count) {
     List<JsonValue> nodes = new ArrayList<>();
     List<JsonValue> processes = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
@@ -99,6 +99,6 @@ final class MonSamples {
       nodes.add(node(name, i % 7 * 0.35, 1 + i % 3 * 0.5, i % 5, 1000 + i % 11 * 600));
       processes.add(process("n001." + i, "running", name, 0));
     }
-    return new ClusterAnswer(AT, "n001", nodes, processes, List.of(), List.of(MOVE), List.of());
+    return new ClusterSnapshot(AT, "n001", nodes, processes, List.of(), List.of(MOVE), List.of());
   }
 }

@@ -27,7 +27,7 @@ class MonTest {
   }
 
   private Typist typist(String jobs) {
-    ClusterAnswer three = MonSamples.three();
+    ClusterSnapshot three = MonSamples.three();
     node.on("GET /status", "{\"node\":\"alpha\"}");
     node.on("GET /nodes?limit=500", items(three.nodes()));
     node.on("GET /processes?limit=500", items(three.processes()));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.client.Request;
 import dev.mosey.tools.mon.MonitorKeys.Step;
-import dev.mosey.tools.mon.View.Action;
-import dev.mosey.tools.mon.View.Page;
+import dev.mosey.tools.mon.ViewState.Action;
+import dev.mosey.tools.mon.ViewState.Page;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,11 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MonitorKeysTest {
-  private final ClusterAnswer cluster = MonSamples.three();
-  private final ClusterAnswer fleet = MonSamples.fleet(500);
+  private final ClusterSnapshot cluster = MonSamples.three();
+  private final ClusterSnapshot fleet = MonSamples.fleet(500);
 
-  private Step press(ClusterAnswer on, String keys) {
-    Step step = new Step(View.first(Display.ALL), null, false);
+  private Step press(ClusterSnapshot on, String keys) {
+    Step step = new Step(ViewState.first(BarMetric.ALL), null, false);
     for (String key : keys.split(",")) {
       assertThat(step.quits()).as("before %s", key).isFalse();
       step = MonitorKeys.press(step.view(), key, on, 24);
@@ -28,12 +28,12 @@ class MonitorKeysTest {
     return step;
   }
 
-  private View after(String keys) {
+  private ViewState after(String keys) {
     return press(cluster, keys).view();
   }
 
-  private String chosen(ClusterAnswer on, String keys) {
-    View view = press(on, keys).view();
+  private String chosen(ClusterSnapshot on, String keys) {
+    ViewState view = press(on, keys).view();
     return view.rows(on).get(view.top().at(view.rows(on)));
   }
 
@@ -50,9 +50,9 @@ class MonitorKeysTest {
 
   @Test
   void theChosenRowStaysChosenWhenOthersComeAndGo() {
-    View view = press(fleet, "pagedown").view();
-    ClusterAnswer fewer =
-        new ClusterAnswer(
+    ViewState view = press(fleet, "pagedown").view();
+    ClusterSnapshot fewer =
+        new ClusterSnapshot(
             fleet.at(),
             "n001",
             fleet.nodes().subList(10, 400),
@@ -61,8 +61,8 @@ class MonitorKeysTest {
             List.of(),
             List.of());
     assertThat(view.rows(fewer).get(view.top().at(view.rows(fewer)))).isEqualTo("n020");
-    ClusterAnswer without =
-        new ClusterAnswer(
+    ClusterSnapshot without =
+        new ClusterSnapshot(
             fleet.at(),
             "n001",
             fleet.nodes().subList(0, 5),
@@ -85,19 +85,19 @@ class MonitorKeysTest {
 
   @Test
   void lettersAreMosixsAndAgainShowTheVariants() {
-    assertThat(after("l").display()).isEqualTo(Display.BOTH);
-    assertThat(after("l,l").display()).isEqualTo(Display.LOAD);
-    assertThat(after("l,l,l").display()).isEqualTo(Display.FROZEN);
-    assertThat(after("l,l,l,l").display()).isEqualTo(Display.BOTH);
-    assertThat(after("m,m").display()).isEqualTo(Display.SWAP);
-    assertThat(after("u").display()).isEqualTo(Display.SLOTS);
-    assertThat(after("s").display()).isEqualTo(Display.SPEED);
-    assertThat(after("s,a").display()).isEqualTo(Display.ALL);
+    assertThat(after("l").display()).isEqualTo(BarMetric.BOTH);
+    assertThat(after("l,l").display()).isEqualTo(BarMetric.LOAD);
+    assertThat(after("l,l,l").display()).isEqualTo(BarMetric.FROZEN);
+    assertThat(after("l,l,l,l").display()).isEqualTo(BarMetric.BOTH);
+    assertThat(after("m,m").display()).isEqualTo(BarMetric.SWAP);
+    assertThat(after("u").display()).isEqualTo(BarMetric.SLOTS);
+    assertThat(after("s").display()).isEqualTo(BarMetric.SPEED);
+    assertThat(after("s,a").display()).isEqualTo(BarMetric.ALL);
   }
 
   @Test
   void textScrollsAndStopsAtItsEnds() {
-    View view = View.first(Display.ALL).into(View.Frame.of(Page.HELP));
+    ViewState view = ViewState.first(BarMetric.ALL).into(ViewState.Frame.of(Page.HELP));
     for (int i = 0; i < 30; i++) {
       view = MonitorKeys.press(view, "down", cluster, 12).view();
     }
@@ -106,7 +106,8 @@ class MonitorKeysTest {
     assertThat(MonitorKeys.press(view, "pageup", cluster, 12).view().top().index()).isEqualTo(4);
     assertThat(MonitorKeys.press(view, "home", cluster, 12).view().top().index()).isZero();
     assertThat(MonitorKeys.press(view, "end", cluster, 22).view().top().index()).isEqualTo(1);
-    View process = view.to(Page.PROCESSES).into(new View.Frame(Page.PROCESS, "alpha.1", null, 0));
+    ViewState process =
+        view.to(Page.PROCESSES).into(new ViewState.Frame(Page.PROCESS, "alpha.1", null, 0));
     assertThat(MonitorKeys.press(process, "end", cluster, 12).view().top().index()).isEqualTo(5);
     assertThat(MonitorKeys.press(process, "end", cluster, 24).view().top().index()).isZero();
   }
@@ -114,7 +115,7 @@ class MonitorKeysTest {
   @Test
   void aTextFiltersRowsWhileItIsTypedAndEscapeShowsAllAgain() {
     assertThat(press(fleet, "/,0,4,2").view().rows(fleet)).containsExactly("n042");
-    View kept = press(fleet, "/,N,4,9,enter").view();
+    ViewState kept = press(fleet, "/,N,4,9,enter").view();
     assertThat(kept.prompt()).isNull();
     assertThat(kept.rows(fleet)).hasSize(10).startsWith("n490");
     assertThat(press(fleet, "/,4,9,enter,escape").view().rows(fleet)).hasSize(500);
@@ -141,15 +142,15 @@ class MonitorKeysTest {
   @Test
   void processesAndNodesHaveOrdersThatGoRound() {
     assertThat(chosen(fleet, "home")).isEqualTo("n001");
-    assertThat(after("o").look().nodes()).isEqualTo(Order.LOAD);
+    assertThat(after("o").look().nodes()).isEqualTo(SortOrder.LOAD);
     assertThat(press(fleet, "o").view().rows(fleet)).startsWith("n006", "n013").endsWith("n497");
     assertThat(press(fleet, "o,O").view().rows(fleet)).endsWith("n496");
-    assertThat(after("o,o,o,o,o,o").look().nodes()).isEqualTo(Order.GIVEN);
+    assertThat(after("o,o,o,o,o,o").look().nodes()).isEqualTo(SortOrder.GIVEN);
     assertThat(after("2,O").rows(cluster)).containsExactly("alpha.3.7", "alpha.2", "alpha.1");
     assertThat(after("2,o,o,o,o,o").rows(cluster))
         .containsExactly("alpha.2", "alpha.1", "alpha.3.7");
     assertThat(after("2,o,o,o,o").rows(cluster)).startsWith("alpha.1");
-    assertThat(after("2,o,o,1,2").look().processes()).isEqualTo(Order.MEMORY);
+    assertThat(after("2,o,o,1,2").look().processes()).isEqualTo(SortOrder.MEMORY);
     assertThat(after("3,o").message()).isEqualTo("this page cannot be sorted");
   }
 
@@ -161,12 +162,12 @@ class MonitorKeysTest {
 
   @Test
   void aScreenIsSplitAsFarAsItIsTallAndLettersChangeTheLastPanel() {
-    assertThat(after("z").look().panels()).containsExactly(Display.ALL, Display.BOTH);
-    assertThat(after("z,m").look().panels()).containsExactly(Display.ALL, Display.MEMORY);
+    assertThat(after("z").look().panels()).containsExactly(BarMetric.ALL, BarMetric.BOTH);
+    assertThat(after("z,m").look().panels()).containsExactly(BarMetric.ALL, BarMetric.MEMORY);
     assertThat(after("z,z").look().panels()).hasSize(3);
     assertThat(after("z,z,z").message()).startsWith("cannot fit another panel");
-    assertThat(after("z,e,e").look().panels()).containsExactly(Display.ALL);
-    View small = MonitorKeys.press(View.first(Display.ALL), "z", cluster, 12).view();
+    assertThat(after("z,e,e").look().panels()).containsExactly(BarMetric.ALL);
+    ViewState small = MonitorKeys.press(ViewState.first(BarMetric.ALL), "z", cluster, 12).view();
     assertThat(small.look().panels()).hasSize(1);
     assertThat(after("2,z").message())
         .isEqualTo("only the node list can be split; press 1 to open it");
@@ -180,13 +181,13 @@ class MonitorKeysTest {
 
   @Test
   void enterGoesIntoANodeAndThenAProcessAndEscapeComesBack() {
-    View node = after("down,enter");
+    ViewState node = after("down,enter");
     assertThat(node.top().page()).isEqualTo(Page.NODE);
     assertThat(node.top().subject()).isEqualTo("beta");
-    View process = after("down,enter,down,enter");
+    ViewState process = after("down,enter,down,enter");
     assertThat(process.top().page()).isEqualTo(Page.PROCESS);
     assertThat(process.top().subject()).isEqualTo("alpha.3.7");
-    View back = after("down,enter,down,enter,escape,escape,escape");
+    ViewState back = after("down,enter,down,enter,escape,escape,escape");
     assertThat(back.top().page()).isEqualTo(Page.NODES);
     assertThat(back.top().selected()).isEqualTo("beta");
     assertThat(after("4,enter").top().subject()).isEqualTo("alpha.1");
@@ -215,12 +216,12 @@ class MonitorKeysTest {
 
   @Test
   void migratingAsksWhereToAndThenWhether() {
-    View asks = after("2,M,b,e,x,backspace,t,a,!,B");
+    ViewState asks = after("2,M,b,e,x,backspace,t,a,!,B");
     assertThat(asks.prompt().line())
         .isEqualTo(
             "migrate alpha.1 to (node name, 'home', or 'out' for the best other node): beta_");
     assertThat(after("2,M,enter").prompt().asks()).isEqualTo(Prompt.Asks.TARGET);
-    View sure = after("2,M,o,u,t,enter");
+    ViewState sure = after("2,M,o,u,t,enter");
     assertThat(sure.prompt().line()).isEqualTo("migrate alpha.1 to the best other node? [y/n]");
     assertThat(press(cluster, "2,M,o,u,t,enter,y").action())
         .isEqualTo(new Action("migrate", "alpha.1", "out"));
@@ -232,15 +233,15 @@ class MonitorKeysTest {
     assertThat(after("M").message()).startsWith("select a process first");
     assertThat(after("2,E").message()).startsWith("select a node first");
     assertThat(after("2,E,down").message()).isNull();
-    Step nothing = press(ClusterAnswer.UNKNOWN, "down,enter,E");
+    Step nothing = press(ClusterSnapshot.UNKNOWN, "down,enter,E");
     assertThat(nothing.view().prompt()).isNull();
   }
 
   @Test
   void actionsAreWhatTheOtherToolsAsk() {
-    Request block = Acts.request(new Action("block", "beta", null));
+    Request block = ActionRunner.request(new Action("block", "beta", null));
     assertThat(block.target()).isEqualTo("/mosey/v1/nodes/beta/block");
-    Request migrate = Acts.request(new Action("migrate", "alpha.1", "out"));
+    Request migrate = ActionRunner.request(new Action("migrate", "alpha.1", "out"));
     assertThat(migrate.target()).isEqualTo("/mosey/v1/processes/alpha.1/migrate");
     assertThat(new String(migrate.body(), StandardCharsets.UTF_8))
         .isEqualTo("{\"target\":\"out\",\"wait\":true}");

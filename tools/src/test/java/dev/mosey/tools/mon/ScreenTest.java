@@ -3,9 +3,9 @@ package dev.mosey.tools.mon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.tools.json.JsonValue;
-import dev.mosey.tools.mon.View.Action;
-import dev.mosey.tools.mon.View.Frame;
-import dev.mosey.tools.mon.View.Page;
+import dev.mosey.tools.mon.ViewState.Action;
+import dev.mosey.tools.mon.ViewState.Frame;
+import dev.mosey.tools.mon.ViewState.Page;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ class ScreenTest {
       Path.of(System.getProperty("mosey.root"), "tools/src/test/resources/dev/mosey/tools/mon");
   private static final Screen.Dress COLOURED = new Screen.Dress(true, false);
   private static final Screen.Dress PLAIN = new Screen.Dress(false, false);
-  private static final View FIRST = View.first(Display.ALL);
+  private static final ViewState FIRST = ViewState.first(BarMetric.ALL);
 
   private static void looksLike(String file, Screen screen) throws IOException {
     Path path = FILES.resolve(file + ".txt");
@@ -32,8 +32,8 @@ class ScreenTest {
     assertThat(screen.text()).isEqualTo(Files.readString(path));
   }
 
-  private static Screen draw(ClusterAnswer cluster, View view, int width, int height) {
-    return Drawing.screen(cluster, view, null, MonSamples.NOW, width, height);
+  private static Screen draw(ClusterSnapshot cluster, ViewState view, int width, int height) {
+    return ScreenRenderer.screen(cluster, view, null, MonSamples.NOW, width, height);
   }
 
   @Test
@@ -45,41 +45,41 @@ class ScreenTest {
   @Test
   void ofFiveHundredNodesAsManyAreShownAsThereIsRoomForAndTheChosenOneAmongThem()
       throws IOException {
-    ClusterAnswer fleet = MonSamples.fleet(500);
+    ClusterSnapshot fleet = MonSamples.fleet(500);
     looksLike("fleet-80x24", draw(fleet, FIRST, 80, 24));
-    View at250 = FIRST.with(new Frame(Page.NODES, null, "n250", 249));
+    ViewState at250 = FIRST.with(new Frame(Page.NODES, null, "n250", 249));
     looksLike("fleet-at-250-200x50", draw(fleet, at250, 200, 50));
-    View last = FIRST.with(new Frame(Page.NODES, null, "n500", 499));
+    ViewState last = FIRST.with(new Frame(Page.NODES, null, "n500", 499));
     assertThat(draw(fleet, last, 80, 24).text()).contains("\n> n500 ").contains("\n  n481 ");
   }
 
   @ParameterizedTest
-  @EnumSource(Display.class)
-  void eachDisplayHasItsBars(Display display) throws IOException {
-    View view = View.first(display);
+  @EnumSource(BarMetric.class)
+  void eachDisplayHasItsBars(BarMetric display) throws IOException {
+    ViewState view = ViewState.first(display);
     String name = display.name().toLowerCase(java.util.Locale.ROOT);
     looksLike("display-" + name + "-80x8", draw(MonSamples.three(), view, 80, 8));
   }
 
   @Test
   void listsNodesAndProcessesHaveTheirPages() throws IOException {
-    ClusterAnswer three = MonSamples.three();
+    ClusterSnapshot three = MonSamples.three();
     looksLike("processes-80x12", draw(three, FIRST.to(Page.PROCESSES), 80, 12));
     looksLike("queue-80x12", draw(three, FIRST.to(Page.QUEUE), 80, 12));
     looksLike("moves-80x12", draw(three, FIRST.to(Page.MOVES), 80, 12));
-    View node = FIRST.into(new Frame(Page.NODE, "beta", null, 0));
+    ViewState node = FIRST.into(new Frame(Page.NODE, "beta", null, 0));
     looksLike("node-80x24", draw(three, node, 80, 24));
-    View process = FIRST.into(new Frame(Page.PROCESS, "alpha.1", null, 0));
+    ViewState process = FIRST.into(new Frame(Page.PROCESS, "alpha.1", null, 0));
     looksLike("process-80x24", draw(three, process, 80, 24));
     looksLike("help-80x24", draw(three, FIRST.into(Frame.of(Page.HELP)), 80, 24));
   }
 
   @Test
   void whatIsGoneIsSaidOnItsPage() {
-    View process = FIRST.into(new Frame(Page.PROCESS, "alpha.99", null, 0));
+    ViewState process = FIRST.into(new Frame(Page.PROCESS, "alpha.99", null, 0));
     assertThat(draw(MonSamples.three(), process, 80, 24).text())
         .contains("alpha.99 is no longer listed; run 'mosq show alpha.99'");
-    View node = FIRST.into(new Frame(Page.NODE, "delta", null, 0));
+    ViewState node = FIRST.into(new Frame(Page.NODE, "delta", null, 0));
     assertThat(draw(MonSamples.three(), node, 80, 24).text())
         .contains("delta is no longer in the cluster");
   }
@@ -87,7 +87,7 @@ class ScreenTest {
   @Test
   void aNodeThatCannotBeAskedIsALineAndWhatWasKnownStays() {
     Screen screen =
-        Drawing.screen(
+        ScreenRenderer.screen(
             MonSamples.three(),
             FIRST,
             "no node could be reached",
@@ -98,22 +98,22 @@ class ScreenTest {
     assertThat(lines.get(0)).endsWith("alpha 1m15s ago");
     assertThat(lines.get(1)).isEqualTo(" no node could be reached");
     assertThat(lines.get(3)).startsWith("> alpha ").endsWith("1m15s");
-    assertThat(draw(ClusterAnswer.UNKNOWN, FIRST, 80, 24).lines()).hasSize(24);
+    assertThat(draw(ClusterSnapshot.UNKNOWN, FIRST, 80, 24).lines()).hasSize(24);
   }
 
   @Test
   void theBottomLineAsksAndTells() {
-    View asks = FIRST.with(Prompt.consent(new Action("expel", "beta", null)));
+    ViewState asks = FIRST.with(Prompt.consent(new Action("expel", "beta", null)));
     assertThat(draw(MonSamples.three(), asks, 80, 24).text())
         .endsWith("\n migrate all processes off beta? [y/n]\n");
-    View told = FIRST.saying("beta gave 2 processes away");
+    ViewState told = FIRST.saying("beta gave 2 processes away");
     assertThat(draw(MonSamples.three(), told, 80, 24).text())
         .endsWith("\n beta gave 2 processes away\n");
   }
 
   @Test
   void whatIsSaidIsSaidWholeAlsoWhereItIsLongerThanALine() {
-    View told = FIRST.saying("one two ".repeat(18).strip());
+    ViewState told = FIRST.saying("one two ".repeat(18).strip());
     Screen screen = draw(MonSamples.three(), told, 40, 12);
     assertThat(screen.lines()).hasSize(12);
     assertThat(screen.text())
@@ -130,11 +130,11 @@ class ScreenTest {
   @ParameterizedTest
   @CsvSource({"80,24", "200,50", "20,5", "40,10", "81,3", "1,1"})
   void noLineIsWiderThanTheTerminalAndThereAreAsManyAsItHas(int width, int height) {
-    for (ClusterAnswer cluster :
-        List.of(MonSamples.three(), MonSamples.fleet(500), ClusterAnswer.UNKNOWN)) {
+    for (ClusterSnapshot cluster :
+        List.of(MonSamples.three(), MonSamples.fleet(500), ClusterSnapshot.UNKNOWN)) {
       for (Page page : Page.values()) {
         String subject = page == Page.NODE ? "alpha" : "alpha.1";
-        View view = FIRST.into(new Frame(page, subject, null, 0));
+        ViewState view = FIRST.into(new Frame(page, subject, null, 0));
         Screen screen = draw(cluster, view, width, height);
         assertThat(screen.lines()).as("%s", page).hasSize(height);
         assertThat(screen.text().lines())
@@ -146,9 +146,9 @@ class ScreenTest {
 
   @Test
   void aSplitScreenHasAPanelForEachDisplayAsFarAsThereIsRoom() throws IOException {
-    View two = FIRST.with(FIRST.look().split());
+    ViewState two = FIRST.with(FIRST.look().split());
     looksLike("split-80x24", draw(MonSamples.three(), two, 80, 24));
-    View three = two.with(two.look().split());
+    ViewState three = two.with(two.look().split());
     looksLike("split-fleet-80x24", draw(MonSamples.fleet(500), three, 80, 24));
     String small = draw(MonSamples.fleet(500), three, 80, 10).text();
     assertThat(small.lines().filter(line -> line.startsWith("  NODE "))).hasSize(1);
@@ -156,26 +156,28 @@ class ScreenTest {
 
   @Test
   void whatIsFilteredAndOrderedIsSaidBesideTheLegend() throws IOException {
-    View some = FIRST.with(FIRST.top().filtered("N00")).with(FIRST.look().nextOrder(Page.NODES));
+    ViewState some =
+        FIRST.with(FIRST.top().filtered("N00")).with(FIRST.look().nextOrder(Page.NODES));
     looksLike("filtered-80x24", draw(MonSamples.fleet(500), some, 80, 24));
-    View none = FIRST.with(FIRST.top().filtered("delta")).with(Prompt.filter("delta"));
+    ViewState none = FIRST.with(FIRST.top().filtered("delta")).with(Prompt.filter("delta"));
     assertThat(draw(MonSamples.three(), none, 80, 24).text())
         .contains("memory, slots                  /delta: 0 of 3\n")
         .contains("filter: delta_");
-    Screen noted = Drawing.screen(MonSamples.three(), none, "x".repeat(90), MonSamples.NOW, 80, 24);
+    Screen noted =
+        ScreenRenderer.screen(MonSamples.three(), none, "x".repeat(90), MonSamples.NOW, 80, 24);
     assertThat(noted.lines().get(1).text()).endsWith("xx  /delta: 0 of 3");
   }
 
   @Test
   void textThatIsLongerThanTheScreenScrollsAndSaysWhereItIs() {
-    View help = FIRST.into(Frame.of(Page.HELP));
+    ViewState help = FIRST.into(Frame.of(Page.HELP));
     List<String> top = draw(MonSamples.three(), help, 80, 12).text().lines().toList();
     assertThat(top.get(1)).startsWith(" keys").endsWith("lines 1-9 of 20");
-    View end = FIRST.into(Frame.of(Page.HELP).from(11));
+    ViewState end = FIRST.into(Frame.of(Page.HELP).from(11));
     List<String> last = draw(MonSamples.three(), end, 80, 12).text().lines().toList();
     assertThat(last.get(1)).endsWith("lines 12-20 of 20");
     assertThat(last.get(10)).contains("q  quit");
-    View process = FIRST.into(new Frame(Page.PROCESS, "alpha.1", null, 5));
+    ViewState process = FIRST.into(new Frame(Page.PROCESS, "alpha.1", null, 5));
     assertThat(draw(MonSamples.three(), process, 80, 12).text())
         .contains("lines 6-14 of 14", "MOVED", "13 ms")
         .doesNotContain("  name ");
@@ -183,38 +185,38 @@ class ScreenTest {
 
   @Test
   void onASmallScreenTheChosenProcessOfANodeIsSeen() {
-    View first = FIRST.into(new Frame(Page.NODE, "beta", null, 0));
+    ViewState first = FIRST.into(new Frame(Page.NODE, "beta", null, 0));
     assertThat(draw(MonSamples.three(), first, 80, 10).text()).contains("load + frozen");
-    View second = FIRST.into(new Frame(Page.NODE, "beta", "alpha.3.7", 1));
+    ViewState second = FIRST.into(new Frame(Page.NODE, "beta", "alpha.3.7", 1));
     assertThat(draw(MonSamples.three(), second, 80, 10).text()).contains("> alpha.3.7 frozen");
   }
 
   @Test
   void aFrozenProcessIsSeenInEveryBarHoweverSmallItsShare() {
-    ClusterAnswer three = MonSamples.three();
+    ClusterSnapshot three = MonSamples.three();
     List<JsonValue> nodes = new ArrayList<>(three.nodes());
     nodes.add(MonSamples.node("delta", 900, 1, 1, 100));
-    ClusterAnswer wide =
-        new ClusterAnswer(
+    ClusterSnapshot wide =
+        new ClusterSnapshot(
             three.at(), "alpha", nodes, three.processes(), List.of(), List.of(), List.of());
     assertThat(draw(wide, FIRST, 80, 24).text()).contains("beta  blocked  [~         ]");
   }
 
   @Test
   void aFrameOfFiveHundredNodesAndFiveThousandProcessesIsDrawnBetweenTwoKeys() {
-    ClusterAnswer fleet = MonSamples.fleet(500);
+    ClusterSnapshot fleet = MonSamples.fleet(500);
     List<JsonValue> processes = new ArrayList<>();
     for (int i = 1; i <= 5000; i++) {
       String host = "n%03d".formatted(1 + i % 500);
       processes.add(MonSamples.process("n001." + i, i % 3 == 0 ? "frozen" : "running", host, 1));
     }
-    ClusterAnswer busy =
-        new ClusterAnswer(
+    ClusterSnapshot busy =
+        new ClusterSnapshot(
             fleet.at(), "n001", fleet.nodes(), processes, List.of(), List.of(), List.of());
-    View nodes = FIRST.with(FIRST.look().split().split());
-    View list = FIRST.to(Page.PROCESSES).with(FIRST.look().nextOrder(Page.PROCESSES));
-    View some = list.with(list.top().filtered("crunch"));
-    for (View view : List.of(nodes, list, some)) {
+    ViewState nodes = FIRST.with(FIRST.look().split().split());
+    ViewState list = FIRST.to(Page.PROCESSES).with(FIRST.look().nextOrder(Page.PROCESSES));
+    ViewState some = list.with(list.top().filtered("crunch"));
+    for (ViewState view : List.of(nodes, list, some)) {
       // The quickest of many: others may want the processor as well.
       long best = Long.MAX_VALUE;
       for (int i = 0; i < 40; i++) {
@@ -228,8 +230,11 @@ class ScreenTest {
 
   @Test
   void whatIsPrintedOnceHasAllNodesAndNoBottomLine() throws IOException {
-    looksLike("once-80", Drawing.once(MonSamples.three(), FIRST, MonSamples.NOW, 80, 24));
-    assertThat(Drawing.once(MonSamples.fleet(500), FIRST, MonSamples.NOW, 80, 24).text().lines())
+    looksLike("once-80", ScreenRenderer.once(MonSamples.three(), FIRST, MonSamples.NOW, 80, 24));
+    assertThat(
+            ScreenRenderer.once(MonSamples.fleet(500), FIRST, MonSamples.NOW, 80, 24)
+                .text()
+                .lines())
         .filteredOn(line -> line.startsWith("  n") || line.startsWith("> n"))
         .hasSize(500);
   }
@@ -278,7 +283,7 @@ class ScreenTest {
 
   @Test
   void whatHasEndedAndWhyTheQueueStandsAreShownAsOnTheWebPage() {
-    ClusterAnswer cluster =
+    ClusterSnapshot cluster =
         MonSamples.three()
             .and(
                 List.of(MonSamples.process("alpha.9", "failed", "beta", 0)), "every slot is taken");

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mosey.tools.CallerEnvironment;
 import dev.mosey.tools.FakeNode;
 import dev.mosey.tools.Signals;
-import dev.mosey.tools.Surroundings;
 import dev.mosey.tools.Typist.Seen;
 import dev.mosey.tools.json.JsonText;
 import dev.mosey.tools.json.JsonValue;
@@ -171,7 +171,7 @@ class FrontTest {
             + " 'BASH_FUNC_f%%=() { :; }' "
             + home
             + "/bin/mosq submit -- true\n");
-    Map<String, String> alone = Surroundings.read(types("", "../libexec/calling").out());
+    Map<String, String> alone = CallerEnvironment.read(types("", "../libexec/calling").out());
     assertThat(alone)
         .containsEntry("LATIN", "caf\udce9")
         .containsEntry("BASH_FUNC_f%%", "() { :; }")

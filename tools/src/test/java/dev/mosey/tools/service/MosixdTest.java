@@ -102,7 +102,8 @@ class MosixdTest {
             """
                 .formatted(node.url()));
     JsonValue nodes =
-        JsonText.parse(Files.readString(Nodes.file(directory.resolve("state/mosey")))).get("nodes");
+        JsonText.parse(Files.readString(LocalNodeSettings.file(directory.resolve("state/mosey"))))
+            .get("nodes");
     assertThat(nodes.items()).hasSize(3);
     String founder = "127.0.0.1:" + nodes.items().getFirst().text("port");
     assertThat(nodes.items().getFirst().texts("seeds")).isEmpty();
@@ -289,7 +290,7 @@ class MosixdTest {
     Seen again = typist.types("mosixd start -- --bogus");
     assertThat(again.err())
         .isEqualTo("mosixd: alpha is already running; the new options were ignored\n");
-    assertThat(Files.readString(Nodes.file(directory.resolve("state/mosey"))))
+    assertThat(Files.readString(LocalNodeSettings.file(directory.resolve("state/mosey"))))
         .doesNotContain("bogus");
   }
 

@@ -3,7 +3,7 @@ package dev.mosey.tools.wording;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.protocol.option.Command;
-import dev.mosey.tools.Run;
+import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.Tools;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -104,7 +104,7 @@ class WordingTest {
   }
 
   private static List<String> generatedCases(String tool) {
-    Command<Run> model = Tools.find(tool);
+    Command<CommandContext> model = Tools.find(tool);
     Stream<String> subcommandHelp = model.verbs().stream().map(sub -> sub.name() + " --help");
     return Stream.of(Stream.of("--help"), subcommandHelp, Stream.of("--no-such-option"))
         .flatMap(arguments -> arguments)

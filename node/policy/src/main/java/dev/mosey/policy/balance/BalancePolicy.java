@@ -20,7 +20,7 @@ public interface BalancePolicy {
    *
    * @param market all nodes that compete for the request
    */
-  double price(NodeState node, Resources request, Market market);
+  double price(NodeState node, Resources request, PricingContext market);
 
   /**
    * The same policy, which has seen now how busy all nodes are; told every round. Only who prices
@@ -31,18 +31,18 @@ public interface BalancePolicy {
   }
 
   /** How a new process is placed; evacuation goes by the price under every policy. */
-  default PlacingOrder placing() {
-    return PlacingOrder.PRICE;
+  default HostSelection placing() {
+    return HostSelection.PRICE;
   }
 
   /** One round: what leaves, and why the rest stays; every candidate is in exactly one of both. */
-  BalanceDecision decide(Situation situation, RandomGenerator random);
+  BalanceDecision decide(BalanceInput situation, RandomGenerator random);
 
   /**
    * What a move to each of the nodes that are known well would bring the one candidate; nothing
    * where the policy moves nobody.
    */
-  default List<Prospect> prospects(Situation situation) {
+  default List<MoveEstimate> prospects(BalanceInput situation) {
     return List.of();
   }
 
@@ -65,9 +65,9 @@ public interface BalancePolicy {
     return switch (name) {
       case "opportunity-cost" -> new OpportunityCostPolicy(tunes);
       case "threshold" -> new ThresholdPolicy(tunes);
-      case "static" -> new StaticPolicy(PlacingOrder.PRICE);
-      case "random" -> new StaticPolicy(PlacingOrder.CHANCE);
-      case "round-robin" -> new StaticPolicy(PlacingOrder.TURN);
+      case "static" -> new StaticPolicy(HostSelection.PRICE);
+      case "random" -> new StaticPolicy(HostSelection.CHANCE);
+      case "round-robin" -> new StaticPolicy(HostSelection.TURN);
       default -> throw new IllegalArgumentException("unknown balancing policy: " + name);
     };
   }

@@ -41,12 +41,12 @@ final class BalanceRound {
 
   private final Tunes tunes;
   private final Worth worth;
-  private final Situation situation;
+  private final BalanceInput situation;
   private final RandomGenerator random;
   private final double differential;
   private final double margin;
-  private final MemoryMarks memory;
-  private final Market market;
+  private final MemoryThresholds memory;
+  private final PricingContext market;
 
   private NodeState self;
   private double busiest;
@@ -56,17 +56,17 @@ final class BalanceRound {
   private final Map<ProcessId, Stay> stays = new HashMap<>();
   private final Map<NodeName, Boolean> roomy = new HashMap<>();
 
-  BalanceRound(Tunes tunes, Worth worth, Situation situation, RandomGenerator random) {
+  BalanceRound(Tunes tunes, Worth worth, BalanceInput situation, RandomGenerator random) {
     this.tunes = tunes;
     this.worth = worth;
     this.situation = situation;
     this.random = random;
     this.differential = tunes.number(Tune.DIFFERENTIAL);
     this.margin = tunes.number(Tune.COST_MARGIN) * situation.caution();
-    this.memory = MemoryMarks.of(tunes);
+    this.memory = MemoryThresholds.of(tunes);
     this.self = situation.self();
     this.targets = new ArrayList<>(freshPeers());
-    this.market = new Market(situation.peers().size() + 1);
+    this.market = new PricingContext(situation.peers().size() + 1);
     for (NodeState peer : targets) {
       roomy.put(peer.name(), peer.running() == 0 || peer.knownMillis() < JOINED_MILLIS);
     }
@@ -77,7 +77,7 @@ final class BalanceRound {
    * the differential.
    */
   static boolean quiet(Tunes tunes, NodeState self, LoadTable known, double demand) {
-    boolean roomy = !MemoryMarks.of(tunes).isShort(self);
+    boolean roomy = !MemoryThresholds.of(tunes).isShort(self);
     double differential = tunes.number(Tune.DIFFERENTIAL);
     return roomy
         && self.load() < known.leastLoadAfter(self.name(), demand + differential) - 2 * EQUAL;
@@ -91,7 +91,7 @@ final class BalanceRound {
      * @param self where it runs, its load and memory counted
      * @param target where it would go, not counted there yet
      */
-    double gain(NodeState self, Candidate candidate, NodeState target, Market market);
+    double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market);
   }
 
   /** One possible move with its figures. */
@@ -110,11 +110,11 @@ final class BalanceRound {
   }
 
   /** No chance plays a part in it. */
-  static List<Prospect> prospects(Tunes tunes, Worth worth, Situation situation) {
+  static List<MoveEstimate> prospects(Tunes tunes, Worth worth, BalanceInput situation) {
     BalanceRound round = new BalanceRound(tunes, worth, situation, new SplittableRandom(0));
     return round.targets.stream()
         .map(target -> round.option(situation.candidates().getFirst(), target))
-        .map(option -> new Prospect(option.target().name(), option.gain(), option.cost()))
+        .map(option -> new MoveEstimate(option.target().name(), option.gain(), option.cost()))
         .toList();
   }
 
@@ -266,8 +266,8 @@ final class BalanceRound {
   }
 
   private void balanceLoad() {
-    Rivals rivals =
-        Rivals.of(self, situation.peers(), targets, differential, tunes.millis(Tune.ROUND));
+    HerdAvoidance rivals =
+        HerdAvoidance.of(self, situation.peers(), targets, differential, tunes.millis(Tune.ROUND));
     int share = rivals.share(random);
     int sent = 0;
     while (sent < share && !movable.isEmpty()) {
@@ -309,7 +309,7 @@ final class BalanceRound {
     }
   }
 
-  private Option bestOption(Rivals rivals, boolean batchOnly) {
+  private Option bestOption(HerdAvoidance rivals, boolean batchOnly) {
     NodeName drawn = rivals.draw(targets, self, random);
     Option best = null;
     for (Candidate candidate : movable) {
@@ -318,7 +318,7 @@ final class BalanceRound {
         best = option;
       }
     }
-    return best == null && drawn != null ? bestOption(Rivals.NONE, batchOnly) : best;
+    return best == null && drawn != null ? bestOption(HerdAvoidance.NONE, batchOnly) : best;
   }
 
   /** The longest expected gain wins: long runners with small images, and that compute. */

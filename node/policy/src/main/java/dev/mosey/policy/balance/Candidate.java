@@ -45,7 +45,7 @@ public record Candidate(
     List<NodeName> not,
     double busyCores,
     long dirtyBytes,
-    MachineKind needs) {
+    MachineCompatibility needs) {
   /** Of a process that does not tell how much it computes. */
   public static final double UNKNOWN = -1;
 

@@ -36,7 +36,7 @@ public final class Evacuation {
             peers.stream()
                 .filter(peer -> peer.open() && peer.ageMillis() <= reportAgeMaxMillis)
                 .toList());
-    Market market = Market.of(peers);
+    PricingContext market = PricingContext.of(peers);
     List<Departure> departures = new ArrayList<>();
     Map<ProcessId, Stay> stays = new HashMap<>();
     // The largest first: they have the fewest places.
@@ -84,7 +84,7 @@ public final class Evacuation {
   }
 
   private static NodeState best(
-      BalancePolicy policy, Market market, List<NodeState> targets, Candidate candidate) {
+      BalancePolicy policy, PricingContext market, List<NodeState> targets, Candidate candidate) {
     return targets.stream()
         .filter(t -> candidate.mayGoTo(t) && t.fits(candidate.request()))
         .min(

@@ -23,7 +23,7 @@ public record MoveCosts(
     double setupSeconds,
     double bytesPerSecond,
     Map<NodeName, Double> measured,
-    Map<NodeName, Link> links) {
+    Map<NodeName, LinkMeasurement> links) {
   /** The weight of the newest measurement. */
   private static final double NEWEST = 0.25;
 
@@ -54,7 +54,7 @@ public record MoveCosts(
 
   /** The same, with what has been measured without a move. */
   public static MoveCosts of(
-      Tunes tunes, Map<NodeName, Double> measured, Map<NodeName, Link> links) {
+      Tunes tunes, Map<NodeName, Double> measured, Map<NodeName, LinkMeasurement> links) {
     return new MoveCosts(
         tunes.number(Tune.COST_SETUP), tunes.bytes(Tune.COST_BANDWIDTH), measured, links);
   }
@@ -89,7 +89,7 @@ public record MoveCosts(
     if (shown != null) {
       return shown;
     }
-    Link link = links.get(target);
+    LinkMeasurement link = links.get(target);
     return link == null ? setupSeconds : Math.max(setupSeconds, link.setupSeconds());
   }
 
@@ -97,7 +97,7 @@ public record MoveCosts(
     if (imageBytes <= 0) {
       return 0;
     }
-    Link link = links.get(target);
+    LinkMeasurement link = links.get(target);
     double carry = link == null ? bytesPerSecond : link.carryBytesPerSecond();
     double ahead = Math.min((double) imageBytes, AHEAD_SECONDS * carry);
     double carried = imageBytes - ahead * (1 - dirtyBytes / (double) imageBytes);

@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
  * @param tunes thresholds in force
  * @param load whether it has lasted: the longer, the more a newcomer pays for slowing others
  */
-public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements BalancePolicy {
+public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements BalancePolicy {
   /**
    * Memory costs nothing worth mentioning until its last eighth, 1 there, and n when it is full:
    * free memory gains nothing by staying free, but what does not fit slows everyone down at once.
@@ -42,7 +42,7 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
 
   /** Where all load counts as lasting. */
   public OpportunityCostPolicy(Tunes tunes) {
-    this(tunes, LastingLoad.UNKNOWN);
+    this(tunes, SustainedLoad.UNKNOWN);
   }
 
   @Override
@@ -51,7 +51,7 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
   }
 
   @Override
-  public double price(NodeState node, Resources request, Market market) {
+  public double price(NodeState node, Resources request, PricingContext market) {
     double memoryMb = request.memoryMb();
     return processor(node, Loads.demand(request), load.replaced())
         + memory(node, memoryMb, market)
@@ -64,7 +64,7 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
    * usual amount is what processes use on average, but no more than the share of one slot: what the
    * machine uses for itself is counted among it.
    */
-  private static double risk(NodeState node, Market market) {
+  private static double risk(NodeState node, PricingContext market) {
     if (node.memoryTotalMb() <= 0) {
       return 0;
     }
@@ -79,12 +79,12 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
   }
 
   @Override
-  public BalanceDecision decide(Situation situation, RandomGenerator random) {
+  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
     return new BalanceRound(tunes, OpportunityCostPolicy::gain, situation, random).decide();
   }
 
   @Override
-  public List<Prospect> prospects(Situation situation) {
+  public List<MoveEstimate> prospects(BalanceInput situation) {
     return BalanceRound.prospects(tunes, OpportunityCostPolicy::gain, situation);
   }
 
@@ -103,7 +103,7 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
   }
 
   /** What it takes of the memory. */
-  private static double memory(NodeState node, double memoryMb, Market market) {
+  private static double memory(NodeState node, double memoryMb, PricingContext market) {
     double total = node.memoryTotalMb();
     if (total <= 0) {
       return 0;
@@ -118,7 +118,8 @@ public record OpportunityCostPolicy(Tunes tunes, LastingLoad load) implements Ba
     return Math.pow(base, Math.min(used, USED_MOST));
   }
 
-  private static double gain(NodeState self, Candidate candidate, NodeState target, Market market) {
+  private static double gain(
+      NodeState self, Candidate candidate, NodeState target, PricingContext market) {
     double demand = Loads.demand(candidate.request());
     double memoryMb = Math.max(candidate.request().memoryMb(), candidate.rssMb());
     NodeState without =

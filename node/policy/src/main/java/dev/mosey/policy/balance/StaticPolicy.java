@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
  *
  * @param placing how it places
  */
-public record StaticPolicy(PlacingOrder placing) implements BalancePolicy {
+public record StaticPolicy(HostSelection placing) implements BalancePolicy {
   @Override
-  public double price(NodeState node, Resources request, Market market) {
+  public double price(NodeState node, Resources request, PricingContext market) {
     return Loads.slowness(node.loadAfter(request), node.speed());
   }
 
@@ -29,7 +29,7 @@ public record StaticPolicy(PlacingOrder placing) implements BalancePolicy {
   }
 
   @Override
-  public BalanceDecision decide(Situation situation, RandomGenerator random) {
+  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
     Map<ProcessId, Stay> stays =
         situation.candidates().stream()
             .map(Candidate::id)

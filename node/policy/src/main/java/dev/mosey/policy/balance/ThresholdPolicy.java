@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
  */
 public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   @Override
-  public double price(NodeState node, Resources request, Market market) {
+  public double price(NodeState node, Resources request, PricingContext market) {
     return Loads.slowness(node.loadAfter(request), node.speed());
   }
 
@@ -39,17 +39,17 @@ public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   }
 
   @Override
-  public BalanceDecision decide(Situation situation, RandomGenerator random) {
+  public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
     return new BalanceRound(tunes, ThresholdPolicy::gain, situation, random).decide();
   }
 
   @Override
-  public List<Prospect> prospects(Situation situation) {
+  public List<MoveEstimate> prospects(BalanceInput situation) {
     return BalanceRound.prospects(tunes, ThresholdPolicy::gain, situation);
   }
 
   /** The part of its remaining time that a process would save there. */
-  static double gain(NodeState self, Candidate candidate, NodeState target, Market market) {
+  static double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market) {
     double here = Loads.slowness(self.load(), self.speed());
     double there = Loads.slowness(target.loadAfter(candidate.request()), target.speed());
     return 1 - there / here;

@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.BooksId;
@@ -47,7 +47,7 @@ public final class Books {
   private HostId openedBy;
   private long nextJob = 1;
   private long newestJob;
-  private FromBackup fromBackup = FromBackup.NOTHING;
+  private BackupRecovery fromBackup = BackupRecovery.NOTHING;
   private long firstRank;
   private long lastRank = Long.MAX_VALUE / 2;
   private final TreeMap<Long, Job> jobs = new TreeMap<>();
@@ -136,7 +136,7 @@ public final class Books {
    *
    * @param links what was heard of hosts since the opening; a report must have been noted there
    */
-  public Decision decide(BooksCommand command, HomeLinks links, Now now) {
+  public Decision decide(BooksCommand command, HomeLinks links, ClockReading now) {
     return new HomeCommands(this, links, now).decide(command);
   }
 
@@ -168,7 +168,7 @@ public final class Books {
         opening = e.opening();
         openedBy = e.by();
         if (e.nextJob() > 0) {
-          fromBackup = new FromBackup(nextJob, e.nextJob(), e.leastIncarnation());
+          fromBackup = new BackupRecovery(nextJob, e.nextJob(), e.leastIncarnation());
           nextJob = Math.max(nextJob, e.nextJob());
         }
       }
@@ -231,8 +231,8 @@ public final class Books {
   private void moved(Job job, BooksEvent.Moved e) {
     TaskState old = job.element(e.task());
     if (old != null) {
-      MoveLine line =
-          new MoveLine(
+      MoveRecord line =
+          new MoveRecord(
               e.from(), e.to(), e.reason(), e.predictedGainSeconds(), e.pausedAt(), e.at());
       replace(job, old.moved(line, e.incarnation(), e.move(), e.image()));
     }
@@ -266,7 +266,7 @@ public final class Books {
   }
 
   private void ended(Job job, BooksEvent.Ended e) {
-    RecordedEnd ending = new RecordedEnd(e.outcome(), e.exit(), e.incarnation());
+    RecordedExit ending = new RecordedExit(e.outcome(), e.exit(), e.incarnation());
     boolean unremarkable = e.exit() == null || e.exit().cause() == null;
     for (Run run : e.tasks()) {
       Collection<TaskState> deviating = job.deviating(run);
@@ -294,7 +294,7 @@ public final class Books {
     job.endedAt(0);
     for (Run run : e.tasks()) {
       for (int position = run.from(); position <= run.to(); position++) {
-        RecordedEnd ending = job.ending(position);
+        RecordedExit ending = job.ending(position);
         TaskState element = job.element(position);
         if (ending != null) {
           replace(job, TaskState.waiting(position, ending.incarnation(), e.at()));
@@ -435,8 +435,8 @@ public final class Books {
    *
    * @param after where to begin, behind it, or null
    */
-  public Stream<Job> listed(Listed after) {
-    NavigableSet<Listed> all = index.listed(jobs.values());
+  public Stream<Job> listed(ListSortKey after) {
+    NavigableSet<ListSortKey> all = index.listed(jobs.values());
     return (after == null ? all : all.tailSet(after, false)).stream().map(Job.class::cast);
   }
 
@@ -461,7 +461,7 @@ public final class Books {
     return number == null ? null : new JobId(home, number);
   }
 
-  FromBackup fromBackup() {
+  BackupRecovery fromBackup() {
     return fromBackup;
   }
 

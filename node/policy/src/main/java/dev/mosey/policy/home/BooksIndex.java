@@ -32,10 +32,11 @@ final class BooksIndex {
           Comparator.comparingLong(Rest::untilMillis)
               .thenComparingLong(rest -> rest.job().number())
               .thenComparingInt(Rest::position));
-  private final FirstStarts firstStarts;
-  private final CoreTimeUsed usage;
+  private final ImmediateStarts firstStarts;
+  private final FairShareUsage usage;
   private final UserLoads userLoads;
-  private TreeSet<Listed> listed; // null until somebody asks for a list: a home itself never does
+  private TreeSet<ListSortKey>
+      listed; // null until somebody asks for a list: a home itself never does
   private long atMillis;
   private long waitingTasks;
   private long liveTasks;
@@ -45,8 +46,8 @@ final class BooksIndex {
 
   BooksIndex(NodeName home, BooksLimits limits) {
     this.home = home;
-    this.firstStarts = new FirstStarts(limits.startNow());
-    this.usage = new CoreTimeUsed(limits.shareHalfLifeMillis());
+    this.firstStarts = new ImmediateStarts(limits.startNow());
+    this.usage = new FairShareUsage(limits.shareHalfLifeMillis());
     this.userLoads = new UserLoads(limits.users());
   }
 
@@ -66,7 +67,7 @@ final class BooksIndex {
   }
 
   /** What users have used; only to read. */
-  CoreTimeUsed usage() {
+  FairShareUsage usage() {
     return usage;
   }
 
@@ -113,9 +114,9 @@ final class BooksIndex {
   }
 
   /** What has not ended of these jobs, which are all, in the order of lists. */
-  NavigableSet<Listed> listed(Collection<Job> all) {
+  NavigableSet<ListSortKey> listed(Collection<Job> all) {
     if (listed == null) {
-      listed = new TreeSet<>(Listed.ORDER);
+      listed = new TreeSet<>(ListSortKey.ORDER);
       all.forEach(this::list);
     }
     return listed;

@@ -50,7 +50,7 @@ public record BooksLimits(
     long poisonTogetherMillis,
     Backup backup,
     Retry retry,
-    HostTrust.Rules trust,
+    HostCircuitBreaker.Rules trust,
     StartNow startNow,
     long shareHalfLifeMillis,
     UserLimits users) {
@@ -115,7 +115,7 @@ public record BooksLimits(
           300_000,
           new Backup(1_000_000, 1_000),
           new Retry(1_000, 300_000, 30_000),
-          new HostTrust.Rules(5, 10_000, 600_000, 30_000, 1_800_000),
+          new HostCircuitBreaker.Rules(5, 10_000, 600_000, 30_000, 1_800_000),
           StartNow.NOBODY,
           3_600_000,
           UserLimits.NONE);

@@ -35,10 +35,10 @@ public record BooksSnapshot(
     List<Long> ended,
     List<KeyPart> keys,
     List<LostPart> lost,
-    FromBackup fromBackup) {
+    BackupRecovery fromBackup) {
   /** An absent list becomes an empty one. */
   public BooksSnapshot {
-    fromBackup = fromBackup == null ? FromBackup.NOTHING : fromBackup;
+    fromBackup = fromBackup == null ? BackupRecovery.NOTHING : fromBackup;
     lost = lost == null ? List.of() : List.copyOf(lost);
   }
 
@@ -67,7 +67,7 @@ public record BooksSnapshot(
   }
 
   /** Tasks that ended alike. */
-  public record EndingPart(RecordedEnd ending, List<Run> tasks) {
+  public record EndingPart(RecordedExit ending, List<Run> tasks) {
     /** By the first task. */
     static final Comparator<EndingPart> ORDER =
         Comparator.comparingInt(part -> part.tasks.get(0).from());

@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView.State;
@@ -49,13 +49,13 @@ public final class BooksView {
 
   private final Books books;
   private final HomeLinks links;
-  private final UserRoom users;
+  private final UserQuota users;
 
   /** Of these books, whose hosts are heard so. */
   public BooksView(Books books, HomeLinks links) {
     this.books = books;
     this.links = links;
-    this.users = new UserRoom(books, links);
+    this.users = new UserQuota(books, links);
   }
 
   /**
@@ -64,7 +64,7 @@ public final class BooksView {
    * @param max jobs at most
    * @param shares what users have used at other homes; who is absent has used nothing
    */
-  public List<QueueHead> heads(int max, Map<String, Double> shares, Now now) {
+  public List<QueueHead> heads(int max, Map<String, Double> shares, ClockReading now) {
     books.index().timeIs(now.epochMillis());
     List<QueueHead> heads = new ArrayList<>();
     Map<String, Integer> limited = new HashMap<>();
@@ -83,16 +83,16 @@ public final class BooksView {
               }
               return heads.size() < max;
             });
-    return Turns.of(heads, max, used(shares, now));
+    return FairShareInterleaver.of(heads, max, used(shares, now));
   }
 
-  private ToDoubleFunction<String> used(Map<String, Double> elsewhere, Now now) {
-    CoreTimeUsed usage = books.index().usage();
+  private ToDoubleFunction<String> used(Map<String, Double> elsewhere, ClockReading now) {
+    FairShareUsage usage = books.index().usage();
     return user -> usage.weight(user, now.epochMillis()) + elsewhere.getOrDefault(user, 0.0);
   }
 
   /** The jobs that may start by their numbers, in the order of their turns, bounded. */
-  public Map<Long, QueuePlace> queue(Map<String, Double> shares, Now now) {
+  public Map<Long, QueuePosition> queue(Map<String, Double> shares, ClockReading now) {
     List<StartForecast.Running> running = new ArrayList<>();
     for (NodeName host : books.index().hosts()) {
       for (TaskKey task : books.index().placedAt(host)) {
@@ -102,7 +102,7 @@ public final class BooksView {
       }
     }
     StartForecast forecast = new StartForecast(running);
-    Map<Long, QueuePlace> queue = new LinkedHashMap<>();
+    Map<Long, QueuePosition> queue = new LinkedHashMap<>();
     int[] left = {forecast.isBlind() ? 0 : FORECAST_MAX};
     books
         .index()
@@ -116,15 +116,15 @@ public final class BooksView {
                       ? 0
                       : now.epochMillis() + forecast.next(tasks, job.spec().timeLimitMillis());
               left[0] -= tasks;
-              queue.put(job.number(), new QueuePlace(queue.size(), start));
+              queue.put(job.number(), new QueuePosition(queue.size(), start));
               return queue.size() < AHEAD_MAX;
             });
     return queue;
   }
 
   /** By what users take turns, of those who have used most by jobs of this home. */
-  public Map<String, Double> used(int most, Now now) {
-    CoreTimeUsed usage = books.index().usage();
+  public Map<String, Double> used(int most, ClockReading now) {
+    FairShareUsage usage = books.index().usage();
     Map<String, Double> all = new TreeMap<>();
     for (String user : usage.users()) {
       double used = Math.rint(usage.weight(user, now.epochMillis()));
@@ -146,8 +146,8 @@ public final class BooksView {
   }
 
   /** What each user has used by jobs of this home, and what runs and waits; in no order. */
-  public List<ShareView> shares(Now now) {
-    CoreTimeUsed usage = books.index().usage();
+  public List<ShareView> shares(ClockReading now) {
+    FairShareUsage usage = books.index().usage();
     Map<String, Long> waiting = new TreeMap<>();
     usage.users().forEach(user -> waiting.put(user, 0L));
     for (Job job : books.jobs()) {
@@ -168,7 +168,7 @@ public final class BooksView {
   }
 
   /** The first that may start; when none may, the first that waits for something else. */
-  public Optional<ProcessId> first(Map<String, Double> shares, Now now) {
+  public Optional<ProcessId> first(Map<String, Double> shares, ClockReading now) {
     List<QueueHead> heads = heads(1, shares, now);
     if (!heads.isEmpty()) {
       QueueHead head = heads.getFirst();
@@ -185,12 +185,12 @@ public final class BooksView {
   }
 
   /** Its tasks that are alike, and one head more for each that has failed before. */
-  private List<QueueHead> heads(Job job, int most, Now now) {
+  private List<QueueHead> heads(Job job, int most, ClockReading now) {
     int count = most;
-    TaskRuns fresh = job.ready();
+    TaskRangeSet fresh = job.ready();
     List<QueueHead> heads = new ArrayList<>();
     if (!job.triedAgain().isEmpty()) {
-      TaskRuns again = fresh.and(job.triedAgain());
+      TaskRangeSet again = fresh.and(job.triedAgain());
       for (Run run : again.first(Math.min(count, AGAIN_MAX), AGAIN_MAX)) {
         for (int position = run.from(); position <= run.to(); position++) {
           // Each has its own places to shun; and no other is to wait for its sake.
@@ -210,10 +210,11 @@ public final class BooksView {
     return heads;
   }
 
-  private QueueHead head(Job job, List<Run> tasks, int count, Set<NodeName> shun, Now now) {
+  private QueueHead head(
+      Job job, List<Run> tasks, int count, Set<NodeName> shun, ClockReading now) {
     TaskState element = job.element(tasks.get(0).from());
     long expected = job.placedCount() == 0 ? 0 : expectedBytes(job);
-    JobSpec spec = MemoryAsked.expecting(specOf(job, tasks.get(0).from()), expected);
+    JobSpec spec = MemoryRequests.expecting(specOf(job, tasks.get(0).from()), expected);
     return new QueueHead(
         new JobId(books.home(), job.number()),
         spec,
@@ -230,7 +231,7 @@ public final class BooksView {
   /** What the job is for this task: one that has failed may ask for more memory than the others. */
   public JobSpec specOf(Job job, int position) {
     TaskState element = job.element(position);
-    return element == null ? job.spec() : MemoryAsked.after(job.spec(), element.failures());
+    return element == null ? job.spec() : MemoryRequests.after(job.spec(), element.failures());
   }
 
   /**
@@ -238,11 +239,11 @@ public final class BooksView {
    * that itself, or nobody knows.
    */
   public long expectedBytes(Job job) {
-    return MemoryAsked.isLearnt(job.spec()) ? links.peakBytes(job.number()) : 0;
+    return MemoryRequests.isLearnt(job.spec()) ? links.peakBytes(job.number()) : 0;
   }
 
   /** Where it has failed; for a while, then any node is better than none. */
-  private Set<NodeName> shun(TaskState element, Now now) {
+  private Set<NodeName> shun(TaskState element, ClockReading now) {
     long since = Math.max(element.sinceMillis(), element.notBeforeMillis());
     boolean patient = now.epochMillis() < since + books.limits().retry().elsewhereMillis();
     return patient ? Set.copyOf(element.failedOn()) : Set.of();
@@ -253,15 +254,15 @@ public final class BooksView {
     return links.trust().excluded();
   }
 
-  private Set<NodeName> avoid(Job job, Now now) {
+  private Set<NodeName> avoid(Job job, ClockReading now) {
     Set<NodeName> avoid = new TreeSet<>(links.refusals(job, now).keySet());
     avoid.addAll(links.trust().closed(now.bootMillis()).keySet());
     return avoid;
   }
 
   /** The state of one task. */
-  public State state(Job job, int position, Now now) {
-    RecordedEnd ending = job.ending(position);
+  public State state(Job job, int position, ClockReading now) {
+    RecordedExit ending = job.ending(position);
     if (ending != null) {
       return state(ending.outcome());
     }
@@ -284,7 +285,7 @@ public final class BooksView {
     };
   }
 
-  private State placedState(Job job, TaskState element, Now now) {
+  private State placedState(Job job, TaskState element, ClockReading now) {
     HostLink link = links.host(element.host().node());
     boolean heard = link != null && link.isHeard();
     long spoke = heard ? link.receivedMillis() : links.openedMillis();
@@ -314,7 +315,7 @@ public final class BooksView {
   }
 
   /** How many tasks of a job are in which state; states without a task are absent. */
-  public Map<State, Integer> states(Job job, Now now) {
+  public Map<State, Integer> states(Job job, ClockReading now) {
     Map<State, Integer> result = new EnumMap<>(State.class);
     int waiting = job.waiting().size();
     int held = job.isHeld() ? waiting : job.heldBack().size();
@@ -345,24 +346,24 @@ public final class BooksView {
   }
 
   /** The tasks of a job by their states; states without a task are absent. */
-  public Map<State, TaskRuns> tasks(Job job, Now now) {
-    Map<State, TaskRuns> result = new EnumMap<>(State.class);
+  public Map<State, TaskRangeSet> tasks(Job job, ClockReading now) {
+    Map<State, TaskRangeSet> result = new EnumMap<>(State.class);
     job.endings().forEach((ending, runs) -> add(result, state(ending.outcome()), runs));
-    TaskRuns waiting = job.waiting().copy();
+    TaskRangeSet waiting = job.waiting().copy();
     for (TaskState element : job.elements()) {
       waiting.remove(element.position());
       State state = state(job, element.position(), now);
-      add(result, state, TaskRuns.of(List.of(Run.of(element.position()))));
+      add(result, state, TaskRangeSet.of(List.of(Run.of(element.position()))));
     }
-    TaskRuns held = job.isHeld() ? waiting : waiting.and(job.heldBack());
+    TaskRangeSet held = job.isHeld() ? waiting : waiting.and(job.heldBack());
     add(result, State.HELD, held);
     add(result, State.WAITING, waiting.minus(held));
     return result;
   }
 
-  private static void add(Map<State, TaskRuns> all, State state, TaskRuns more) {
+  private static void add(Map<State, TaskRangeSet> all, State state, TaskRangeSet more) {
     if (!more.isEmpty()) {
-      TaskRuns runs = all.computeIfAbsent(state, first -> new TaskRuns());
+      TaskRangeSet runs = all.computeIfAbsent(state, first -> new TaskRangeSet());
       more.runs().forEach(runs::add);
     }
   }
@@ -394,7 +395,7 @@ public final class BooksView {
   }
 
   /** Why a task waits; null when it does not wait. */
-  public WhyWaiting why(Job job, int position, Map<String, Double> shares, Now now) {
+  public PendingReason why(Job job, int position, Map<String, Double> shares, ClockReading now) {
     if (!job.waiting().contains(position)) {
       return null;
     }
@@ -415,10 +416,10 @@ public final class BooksView {
     int bound = arrayLimit(job);
     Reason blocked = blockedBy(job, position, now);
     if (blocked != null) {
-      return new WhyWaiting(blocked, 0, job.placedCount(), bound, 0, refused, null);
+      return new PendingReason(blocked, 0, job.placedCount(), bound, 0, refused, null);
     }
     int ahead = ahead(job, shares, now);
-    return new WhyWaiting(
+    return new PendingReason(
         PendingReasons.queued(ahead, refused),
         triedAgainAt(job, now),
         job.placedCount(),
@@ -434,7 +435,7 @@ public final class BooksView {
    *
    * @return null if the task is not pending, or only waits for its turn
    */
-  public Reason blockedBy(Job job, int position, Now now) {
+  public Reason blockedBy(Job job, int position, ClockReading now) {
     if (!job.waiting().contains(position)) {
       return null;
     }
@@ -473,14 +474,14 @@ public final class BooksView {
   }
 
   /** When the first node forgets that it has refused the job, epoch milliseconds; 0 = none has. */
-  private long triedAgainAt(Job job, Now now) {
+  private long triedAgainAt(Job job, ClockReading now) {
     return links.refusals(job, now).values().stream()
         .mapToLong(refusal -> refusal.untilMillis() - now.bootMillis() + now.epochMillis())
         .min()
         .orElse(0);
   }
 
-  private int ahead(Job job, Map<String, Double> shares, Now now) {
+  private int ahead(Job job, Map<String, Double> shares, ClockReading now) {
     int[] count = {0};
     books
         .index()
@@ -501,7 +502,7 @@ public final class BooksView {
    * When the task runs again at the latest, if its host is never heard again; milliseconds from
    * now. 0 when it is not with a host, or with this home's own, which ends when this node does.
    */
-  public long recoveryMillis(Job job, int position, Now now) {
+  public long recoveryMillis(Job job, int position, ClockReading now) {
     if (!isLeased(job.element(position))) {
       return 0;
     }

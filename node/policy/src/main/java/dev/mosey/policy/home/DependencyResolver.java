@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 final class DependencyResolver {
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
 
-  DependencyResolver(Books books, HomeLinks links, Now now) {
+  DependencyResolver(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
   }
 
   /** What is known of a job on which others hang; {@code why} one of it did not end well. */
-  private record Known(ArraySpec array, int size, TaskRuns ok, TaskRuns bad, String why) {
+  private record Known(ArraySpec array, int size, TaskRangeSet ok, TaskRangeSet bad, String why) {
     boolean isOver() {
       return ok.size() + bad.size() >= size;
     }
@@ -41,7 +41,7 @@ final class DependencyResolver {
   Settlement settle(Job job) {
     List<BooksEvent> events = new ArrayList<>();
     List<After> ask = new ArrayList<>();
-    TaskRuns cancelled = new TaskRuns();
+    TaskRangeSet cancelled = new TaskRangeSet();
     Exit because = null;
     for (int i = 0; i < job.spec().after().size() && !job.isEnded(); i++) {
       After after = job.dependency(i);
@@ -53,7 +53,7 @@ final class DependencyResolver {
         ask.add(after);
         continue;
       }
-      TaskRuns fail =
+      TaskRangeSet fail =
           after.kind() == After.Kind.EACH
               ? each(job, i, known, events)
               : whole(job, i, after, known, events);
@@ -91,7 +91,8 @@ final class DependencyResolver {
     }
     boolean unknown = news.ok().isEmpty() && news.bad().isEmpty();
     int size = unknown ? 0 : news.array() == null ? 1 : news.array().size();
-    return new Known(news.array(), size, TaskRuns.of(news.ok()), TaskRuns.of(news.bad()), null);
+    return new Known(
+        news.array(), size, TaskRangeSet.of(news.ok()), TaskRangeSet.of(news.bad()), null);
   }
 
   private static String why(Job job) {
@@ -104,9 +105,9 @@ final class DependencyResolver {
         .orElse(null);
   }
 
-  private static TaskRuns endedWith(Job job, boolean ok) {
-    TaskRuns result = new TaskRuns();
-    for (Map.Entry<RecordedEnd, TaskRuns> entry : job.endings().entrySet()) {
+  private static TaskRangeSet endedWith(Job job, boolean ok) {
+    TaskRangeSet result = new TaskRangeSet();
+    for (Map.Entry<RecordedExit, TaskRangeSet> entry : job.endings().entrySet()) {
       if ((entry.getKey().outcome() == Outcome.DONE) == ok) {
         entry.getValue().runs().forEach(result::add);
       }
@@ -119,32 +120,32 @@ final class DependencyResolver {
     return result;
   }
 
-  private static TaskRuns whole(
+  private static TaskRangeSet whole(
       Job job, int place, After after, Known known, List<BooksEvent> events) {
     boolean failed = after.kind() != After.Kind.ANY && (!known.bad.isEmpty() || known.size == 0);
     if (failed) {
-      return TaskRuns.all(job.size());
+      return TaskRangeSet.all(job.size());
     }
     if (known.isOver()) {
       events.add(new BooksEvent.DependencyMet(job.number(), place, List.of(job.whole())));
     }
-    return new TaskRuns();
+    return new TaskRangeSet();
   }
 
   /** Element n of this job waits for element n of the other: the same index. */
-  private static TaskRuns each(Job job, int place, Known known, List<BooksEvent> events) {
-    TaskRuns open = TaskRuns.all(job.size()).minus(job.met().get(place));
+  private static TaskRangeSet each(Job job, int place, Known known, List<BooksEvent> events) {
+    TaskRangeSet open = TaskRangeSet.all(job.size()).minus(job.met().get(place));
     ArraySpec mine = job.spec().array();
-    TaskRuns ok;
-    TaskRuns bad;
+    TaskRangeSet ok;
+    TaskRangeSet bad;
     if (known.size > 0 && sameIndices(mine, known.array)) {
       ok = open.and(known.ok);
       bad = open.and(known.bad);
       // What the other array has not is missing for good.
-      TaskRuns.all(job.size()).minus(TaskRuns.all(known.size)).runs().forEach(bad::add);
+      TaskRangeSet.all(job.size()).minus(TaskRangeSet.all(known.size)).runs().forEach(bad::add);
     } else {
-      ok = new TaskRuns();
-      bad = new TaskRuns();
+      ok = new TaskRangeSet();
+      bad = new TaskRangeSet();
       for (Run run : open.runs()) {
         for (int position = run.from(); position <= run.to(); position++) {
           int other = position(known, mine == null ? 0 : mine.indexAt(position));

@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.job.FrozenBy;
@@ -14,9 +14,9 @@ import java.util.List;
 final class FreezeOrders {
 
   private final Books books;
-  private final Now now;
+  private final ClockReading now;
 
-  FreezeOrders(Books books, Now now) {
+  FreezeOrders(Books books, ClockReading now) {
     this.books = books;
     this.now = now;
   }
@@ -37,7 +37,7 @@ final class FreezeOrders {
     if (job == null || job.isEnded()) {
       return job == null ? HomeCommands.notFound(books, number) : HomeCommands.ended(books, number);
     }
-    TaskRuns running = new TaskRuns();
+    TaskRangeSet running = new TaskRangeSet();
     int already = 0;
     for (TaskState element : selected(job, tasks)) {
       boolean can = element.isPlaced() && !element.cancelled() || isFrozen(element);
@@ -72,7 +72,7 @@ final class FreezeOrders {
     if (job == null || job.isEnded()) {
       return job == null ? HomeCommands.notFound(books, number) : HomeCommands.ended(books, number);
     }
-    TaskRuns frozen = new TaskRuns();
+    TaskRangeSet frozen = new TaskRangeSet();
     selected(job, tasks).stream()
         .filter(element -> element.frozen() != null)
         .forEach(element -> frozen.add(element.position()));

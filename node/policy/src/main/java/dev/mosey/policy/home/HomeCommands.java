@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.PendingReasons;
@@ -26,9 +26,9 @@ final class HomeCommands {
 
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
 
-  HomeCommands(Books books, HomeLinks links, Now now) {
+  HomeCommands(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
@@ -64,7 +64,7 @@ final class HomeCommands {
       case BooksCommand.NoHostLeft none -> noHostLeft(none);
       case BooksCommand.NoHostFitsImage none -> noHostFitsImage(none);
       case BooksCommand.HostReport(var report) ->
-          new ReportReader(books, links, now).decide(report);
+          new ReportReconciler(books, links, now).decide(report);
       case BooksCommand.ImageKept kept -> imageKept(kept);
       case BooksCommand.ImageNotKept notKept -> Decision.NOTHING;
       case BooksCommand.ImageDamaged damaged -> imageDamaged(damaged);
@@ -125,7 +125,7 @@ final class HomeCommands {
       for (TaskState element : job.elements()) {
         highest = Math.max(highest, element.incarnation());
       }
-      for (RecordedEnd ending : job.endings().keySet()) {
+      for (RecordedExit ending : job.endings().keySet()) {
         highest = Math.max(highest, ending.incarnation());
       }
     }
@@ -205,8 +205,8 @@ final class HomeCommands {
       return notFound(cancel.job());
     }
     List<Run> selection = selection(job, cancel.tasks());
-    TaskRuns toEnd = new TaskRuns();
-    TaskRuns toAsk = new TaskRuns();
+    TaskRangeSet toEnd = new TaskRangeSet();
+    TaskRangeSet toAsk = new TaskRangeSet();
     for (Run run : selection) {
       job.waiting().within(run).forEach(toEnd::add);
       job.waiting().within(run).forEach(toAsk::add);
@@ -229,19 +229,20 @@ final class HomeCommands {
   }
 
   /** Events that end waiting tasks, one for each incarnation that they had. */
-  static List<BooksEvent> endWaiting(Job job, TaskRuns tasks, Outcome outcome, Exit exit, Now now) {
-    TaskRuns untouched = tasks.copy();
-    Map<Integer, TaskRuns> byIncarnation = new TreeMap<>();
+  static List<BooksEvent> endWaiting(
+      Job job, TaskRangeSet tasks, Outcome outcome, Exit exit, ClockReading now) {
+    TaskRangeSet untouched = tasks.copy();
+    Map<Integer, TaskRangeSet> byIncarnation = new TreeMap<>();
     for (TaskState element : job.elements()) {
       if (tasks.contains(element.position())) {
         untouched.remove(element.position());
         byIncarnation
-            .computeIfAbsent(element.incarnation(), i -> new TaskRuns())
+            .computeIfAbsent(element.incarnation(), i -> new TaskRangeSet())
             .add(element.position());
       }
     }
     if (!untouched.isEmpty()) {
-      byIncarnation.computeIfAbsent(0, i -> new TaskRuns());
+      byIncarnation.computeIfAbsent(0, i -> new TaskRangeSet());
       untouched.runs().forEach(byIncarnation.get(0)::add);
     }
     List<BooksEvent> events = new ArrayList<>();
@@ -275,7 +276,7 @@ final class HomeCommands {
     Predicate<Outcome> wanted =
         outcome -> !retry.failedOnly() || outcome == Outcome.FAILED || outcome == Outcome.LOST;
     List<Run> selection = selection(job, retry.tasks());
-    TaskRuns again = new TaskRuns();
+    TaskRangeSet again = new TaskRangeSet();
     job.endings()
         .forEach(
             (ending, runs) -> {
@@ -357,7 +358,7 @@ final class HomeCommands {
           events.addAll(
               endWaiting(
                   job,
-                  TaskRuns.of(List.of(Run.of(position))),
+                  TaskRangeSet.of(List.of(Run.of(position))),
                   Outcome.LOST,
                   Exit.withoutStatus(why),
                   now));

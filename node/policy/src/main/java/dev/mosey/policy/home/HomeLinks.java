@@ -1,9 +1,9 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
 import dev.mosey.policy.lease.LeaseRules;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -46,7 +46,7 @@ public final class HomeLinks {
 
   private final long openedMillis;
   private final LeaseRules leaseRules;
-  private final Rules rules;
+  private final SafetyRules rules;
   private final Map<NodeName, HostLink> hosts = new TreeMap<>();
   private final GrantedLeases<TaskKey> leases;
   private final Map<TaskKey, Integer> ran = new HashMap<>();
@@ -65,9 +65,9 @@ public final class HomeLinks {
   private final Map<JobId, BooksCommand.DependencyEnded> news = new HashMap<>();
   private final Set<JobId> asked = new HashSet<>();
   private final List<Wish> wishes = new ArrayList<>();
-  private final Deliveries deliveries;
+  private final PendingDeliveries deliveries;
   private final LostInputs lostInputs;
-  private final HostTrust trust;
+  private final HostCircuitBreaker trust;
   private Map<String, UserLoad> elsewhere = Map.of();
   private long joinedMillis = Long.MIN_VALUE;
 
@@ -90,24 +90,28 @@ public final class HomeLinks {
   record Wish(TaskKey task, Order order, long untilMillis) {}
 
   /** Nothing heard and nothing granted. */
-  public HomeLinks(LeaseRules leaseRules, Rules rules, HostTrust.Rules trust, Now opened) {
+  public HomeLinks(
+      LeaseRules leaseRules,
+      SafetyRules rules,
+      HostCircuitBreaker.Rules trust,
+      ClockReading opened) {
     this(
         leaseRules,
         rules,
         opened.bootMillis(),
         new GrantedLeases<>(),
-        new HostTrust(trust),
-        new Deliveries(),
+        new HostCircuitBreaker(trust),
+        new PendingDeliveries(),
         new LostInputs());
   }
 
   private HomeLinks(
       LeaseRules leaseRules,
-      Rules rules,
+      SafetyRules rules,
       long openedMillis,
       GrantedLeases<TaskKey> leases,
-      HostTrust trust,
-      Deliveries deliveries,
+      HostCircuitBreaker trust,
+      PendingDeliveries deliveries,
       LostInputs lostInputs) {
     this.trust = trust;
     this.deliveries = deliveries;
@@ -156,7 +160,7 @@ public final class HomeLinks {
   }
 
   /** Whether a host that has something to say could have said it by now. */
-  boolean couldHaveHeard(Now now) {
+  boolean couldHaveHeard(ClockReading now) {
     return now.bootMillis() - FIRST_REPORTS_MILLIS >= joinedMillis;
   }
 
@@ -187,7 +191,7 @@ public final class HomeLinks {
    * @return what it says to them; null when it is not newer than what was read, or from another
    *     machine in the same session, and must be ignored
    */
-  Report heard(Report report, BooksId own, Now now) {
+  Report heard(Report report, BooksId own, ClockReading now) {
     if (isStale(report)) {
       return null;
     }
@@ -212,7 +216,7 @@ public final class HomeLinks {
   }
 
   /** The host lives; what it said is yet to be read. */
-  void spoke(HostId host, Now now) {
+  void spoke(HostId host, ClockReading now) {
     HostLink link = hosts.get(host.node());
     if (link != null && link.isHeard() && link.host().equals(host)) {
       link.spoke(now.bootMillis());
@@ -234,7 +238,7 @@ public final class HomeLinks {
   }
 
   /** Whether a node spoke within the shortest lease: it is asked, not given up. */
-  boolean speaks(NodeName node, BooksLimits limits, Now now) {
+  boolean speaks(NodeName node, BooksLimits limits, ClockReading now) {
     HostLink link = hosts.get(node);
     return link != null
         && link.isHeard()
@@ -257,12 +261,12 @@ public final class HomeLinks {
   }
 
   /** On which hosts everything fails. */
-  public HostTrust trust() {
+  public HostCircuitBreaker trust() {
     return trust;
   }
 
   /** Which ends wait for what their tasks leave. */
-  Deliveries deliveries() {
+  PendingDeliveries deliveries() {
     return deliveries;
   }
 
@@ -277,7 +281,7 @@ public final class HomeLinks {
   }
 
   /** Which rules are in force. */
-  public Rules rules() {
+  public SafetyRules rules() {
     return rules;
   }
 
@@ -302,7 +306,7 @@ public final class HomeLinks {
    * and holds nothing of it. From then on it is granted nothing, so that the task can go elsewhere
    * when the last lease has lapsed.
    */
-  boolean isNotTaken(Books books, TaskKey task, Now now) {
+  boolean isNotTaken(Books books, TaskKey task, ClockReading now) {
     TaskState element = books.elementOf(task);
     HostLink link = hosts.get(element.host().node());
     boolean lacked =
@@ -320,7 +324,7 @@ public final class HomeLinks {
   }
 
   /** Whether it is to be given up for that: no lease of it is left. */
-  boolean isGivenUp(Books books, TaskKey task, Now now) {
+  boolean isGivenUp(Books books, TaskKey task, ClockReading now) {
     return isNotTaken(books, task, now)
         && now.bootMillis() >= lapsesAt(task, books.elementOf(task), leaseOf(books, task));
   }
@@ -359,7 +363,7 @@ public final class HomeLinks {
   }
 
   /** Which nodes have said that they lack what the job needs; expired words are left out. */
-  public Map<NodeName, Refusal> refusals(Job job, Now now) {
+  public Map<NodeName, Refusal> refusals(Job job, ClockReading now) {
     Map<NodeName, Refusal> known = refusals.getOrDefault(job.number(), Map.of());
     Map<NodeName, Refusal> ofUser = lackedUsers.getOrDefault(job.spec().user(), Map.of());
     if (known.isEmpty() && ofUser.isEmpty()) {
@@ -468,7 +472,7 @@ public final class HomeLinks {
   }
 
   /** The wishes for this process; those whose time is over are dropped. */
-  List<Wish> wishes(ProcessId id, Now now) {
+  List<Wish> wishes(ProcessId id, ClockReading now) {
     if (wishes.isEmpty()) {
       return List.of();
     }

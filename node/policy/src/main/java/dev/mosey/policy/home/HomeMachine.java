@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.wire.Report;
 import java.util.List;
@@ -27,10 +27,10 @@ public final class HomeMachine {
    *
    * @param books as the snapshot and the journal have them
    * @param lease how long leases are waited for
-   * @param rules {@link Rules#SAFE}
+   * @param rules {@link SafetyRules#SAFE}
    * @param now when these books were recovered: leases granted before are waited for from here
    */
-  public HomeMachine(Books books, LeaseRules lease, Rules rules, Now now) {
+  public HomeMachine(Books books, LeaseRules lease, SafetyRules rules, ClockReading now) {
     this(books, new HomeLinks(lease, rules, books.limits().trust(), now));
   }
 
@@ -66,7 +66,7 @@ public final class HomeMachine {
    * that are on the disk, and that this turn leaves as they are, go on. Nothing new is granted and
    * nothing else is said; the report is to be given to the next turn all the same.
    */
-  public List<Effect> renew(Report report, Now now) {
+  public List<HomeEffect> renew(Report report, ClockReading now) {
     // No host may obey an opening that is not on the disk: it could be lost, and its number reused.
     boolean opened = written != null && written.equals(books.id());
     if (!opened || !links.isNews(report, books.id())) {
@@ -80,9 +80,9 @@ public final class HomeMachine {
    * Takes a batch, once the turn before is on the disk. An empty one is allowed: it settles what
    * recovery left open.
    */
-  public Turn turn(List<BooksCommand> commands, Now now) {
+  public BatchResult turn(List<BooksCommand> commands, ClockReading now) {
     written = books.openedBy() == null ? null : books.id();
-    OneTurn turn = new OneTurn(books, links, now);
+    CommandBatch turn = new CommandBatch(books, links, now);
     commands.forEach(turn::take);
     return turn.end();
   }

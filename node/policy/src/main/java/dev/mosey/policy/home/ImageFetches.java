@@ -18,8 +18,8 @@ final class ImageFetches {
   }
 
   /** What is to be fetched now of what this host has said last. */
-  List<Effect> of(HostLink host) {
-    List<Effect> fetches = new ArrayList<>();
+  List<HomeEffect> of(HostLink host) {
+    List<HomeEffect> fetches = new ArrayList<>();
     for (ProcessId id : host.processes()) {
       TaskKey task = books.taskOf(id);
       TaskState element = task == null ? null : books.elementOf(task);
@@ -31,7 +31,7 @@ final class ImageFetches {
         if (HomeCommands.needs(element, guest.incarnation(), image)
             && element.incarnation() >= guest.incarnation()
             && begins(task, guest.incarnation(), image)) {
-          fetches.add(new Effect.FetchImage(id, guest.incarnation(), image));
+          fetches.add(new HomeEffect.FetchImage(id, guest.incarnation(), image));
         }
       }
     }

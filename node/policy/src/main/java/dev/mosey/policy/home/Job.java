@@ -20,12 +20,12 @@ import java.util.TreeMap;
  * One job in the books: runs of tasks that are all alike, and an {@link TaskState} for each that
  * deviates. Whoever is outside this package only reads it, between two turns.
  */
-public final class Job implements Listed {
+public final class Job implements ListSortKey {
   private final long number;
   private final JobSpec spec;
   private final String key;
   private final long submittedAt;
-  private final List<TaskRuns> met;
+  private final List<TaskRangeSet> met;
   private boolean held;
   private String heldFor;
   private int priority;
@@ -33,16 +33,16 @@ public final class Job implements Listed {
   private long endedAt;
   private int placedCount;
   private int endedCount;
-  private final TaskRuns waiting;
+  private final TaskRangeSet waiting;
   // Those of them that are held, though the job is not; each has an element that says why.
-  private final TaskRuns heldBack = new TaskRuns();
+  private final TaskRangeSet heldBack = new TaskRangeSet();
   // Those that rest after a failure, and those that failed before.
-  private final TaskRuns resting = new TaskRuns();
-  private final TaskRuns triedAgain = new TaskRuns();
-  private Map<RecordedEnd, TaskRuns> endings;
+  private final TaskRangeSet resting = new TaskRangeSet();
+  private final TaskRangeSet triedAgain = new TaskRangeSet();
+  private Map<RecordedExit, TaskRangeSet> endings;
   private Map<Integer, TaskState> elements;
   // The waiting tasks that are neither held back nor rest, and whose dependencies hold; null = all
-  private TaskRuns narrowed;
+  private TaskRangeSet narrowed;
 
   // Where the queue has it; kept here so that it is found again after its order has changed.
   QueueOrder.Place place;
@@ -53,7 +53,7 @@ public final class Job implements Listed {
         spec,
         key,
         submittedAt,
-        TaskRuns.all(spec.tasks()),
+        TaskRangeSet.all(spec.tasks()),
         Map.of(),
         Map.of(),
         new ArrayList<>());
@@ -61,7 +61,7 @@ public final class Job implements Listed {
     this.priority = spec.priority();
     // Before all that wait, and among such in their order: see runsNow.
     this.rank = spec.startsNow() ? number + Long.MIN_VALUE / 2 : number;
-    spec.after().forEach(dependency -> met.add(new TaskRuns()));
+    spec.after().forEach(dependency -> met.add(new TaskRangeSet()));
     refreshReady();
   }
 
@@ -70,10 +70,10 @@ public final class Job implements Listed {
       JobSpec spec,
       String key,
       long submittedAt,
-      TaskRuns waiting,
-      Map<RecordedEnd, TaskRuns> endings,
+      TaskRangeSet waiting,
+      Map<RecordedExit, TaskRangeSet> endings,
       Map<Integer, TaskState> elements,
-      List<TaskRuns> met) {
+      List<TaskRangeSet> met) {
     this.number = number;
     this.spec = spec;
     this.key = key;
@@ -85,7 +85,7 @@ public final class Job implements Listed {
   }
 
   Job copy() {
-    List<TaskRuns> metCopy = new ArrayList<>(met.size());
+    List<TaskRangeSet> metCopy = new ArrayList<>(met.size());
     met.forEach(runs -> metCopy.add(runs.copy()));
     Job copy =
         new Job(
@@ -119,7 +119,7 @@ public final class Job implements Listed {
             part.spec(),
             part.key(),
             part.submittedAt(),
-            TaskRuns.of(part.waiting()),
+            TaskRangeSet.of(part.waiting()),
             Map.of(),
             Map.of(),
             new ArrayList<>());
@@ -128,9 +128,9 @@ public final class Job implements Listed {
     job.priority = part.priority();
     job.rank = part.rank();
     job.endedAt = part.endedAt();
-    part.endings().forEach(e -> job.ownEndings().put(e.ending(), TaskRuns.of(e.tasks())));
+    part.endings().forEach(e -> job.ownEndings().put(e.ending(), TaskRangeSet.of(e.tasks())));
     part.elements().forEach(e -> job.ownElements().put(e.position(), e));
-    part.met().forEach(runs -> job.met.add(TaskRuns.of(runs)));
+    part.met().forEach(runs -> job.met.add(TaskRangeSet.of(runs)));
     job.endings.values().forEach(runs -> job.endedCount += runs.size());
     for (TaskState element : job.elements.values()) {
       switch (element.phase()) {
@@ -159,7 +159,7 @@ public final class Job implements Listed {
             .sorted(BooksSnapshot.EndingPart.ORDER)
             .toList(),
         new TreeMap<>(elements).values().stream().toList(),
-        met.stream().map(TaskRuns::runs).toList(),
+        met.stream().map(TaskRangeSet::runs).toList(),
         heldFor);
   }
 
@@ -211,7 +211,7 @@ public final class Job implements Listed {
   }
 
   /** Those of the waiting tasks that wait until released though the job does not; only to read. */
-  public TaskRuns heldBack() {
+  public TaskRangeSet heldBack() {
     return heldBack;
   }
 
@@ -256,17 +256,17 @@ public final class Job implements Listed {
   }
 
   /** The tasks in the queue; not to be changed. */
-  public TaskRuns waiting() {
+  public TaskRangeSet waiting() {
     return waiting;
   }
 
   /** Those of the waiting tasks that rest after a failure; only to read. */
-  public TaskRuns resting() {
+  public TaskRangeSet resting() {
     return resting;
   }
 
   /** Those of the waiting tasks that have failed before; only to read. */
-  TaskRuns triedAgain() {
+  TaskRangeSet triedAgain() {
     return triedAgain;
   }
 
@@ -282,12 +282,12 @@ public final class Job implements Listed {
    * Those of them that are neither held back nor rest, and whose dependencies hold; not to be
    * changed.
    */
-  public TaskRuns ready() {
+  public TaskRangeSet ready() {
     return narrowed == null ? waiting : narrowed;
   }
 
   /** The tasks that ended without anything remarkable, by how they ended; not to be changed. */
-  public Map<RecordedEnd, TaskRuns> endings() {
+  public Map<RecordedExit, TaskRangeSet> endings() {
     return Collections.unmodifiableMap(endings);
   }
 
@@ -302,12 +302,12 @@ public final class Job implements Listed {
   }
 
   /** How the task ended, or null while it has not. */
-  public RecordedEnd ending(int position) {
+  public RecordedExit ending(int position) {
     TaskState element = elements.get(position);
     if (element != null) {
       return element.ending();
     }
-    for (Map.Entry<RecordedEnd, TaskRuns> entry : endings.entrySet()) {
+    for (Map.Entry<RecordedExit, TaskRangeSet> entry : endings.entrySet()) {
       if (entry.getValue().contains(position)) {
         return entry.getKey();
       }
@@ -316,7 +316,7 @@ public final class Job implements Listed {
   }
 
   /** For each dependency the tasks for which it holds; not to be changed. */
-  public List<TaskRuns> met() {
+  public List<TaskRangeSet> met() {
     return Collections.unmodifiableList(met);
   }
 
@@ -383,7 +383,7 @@ public final class Job implements Listed {
   }
 
   /** These tasks, none of which deviates, waited and are over: nothing more is kept of them. */
-  void dissolve(Run tasks, RecordedEnd ending) {
+  void dissolve(Run tasks, RecordedExit ending) {
     for (int position = tasks.from(); position <= tasks.to() && !elements.isEmpty(); position++) {
       leave(position);
       elements.remove(position);
@@ -392,7 +392,7 @@ public final class Job implements Listed {
     if (narrowed != null) {
       narrowed.remove(tasks);
     }
-    TaskRuns runs = ownEndings().computeIfAbsent(ending, e -> new TaskRuns());
+    TaskRangeSet runs = ownEndings().computeIfAbsent(ending, e -> new TaskRangeSet());
     int before = runs.size();
     runs.add(tasks);
     endedCount += runs.size() - before;
@@ -428,7 +428,7 @@ public final class Job implements Listed {
   }
 
   /** Most jobs wait or run as they are: they have none, and no map for them. */
-  private Map<RecordedEnd, TaskRuns> ownEndings() {
+  private Map<RecordedExit, TaskRangeSet> ownEndings() {
     endings = endings.isEmpty() ? new LinkedHashMap<>() : endings;
     return endings;
   }
@@ -442,13 +442,13 @@ public final class Job implements Listed {
     if (endings.isEmpty()) {
       return;
     }
-    for (TaskRuns runs : endings.values()) {
+    for (TaskRangeSet runs : endings.values()) {
       if (runs.contains(position)) {
         runs.remove(position);
         endedCount--;
       }
     }
-    endings.values().removeIf(TaskRuns::isEmpty);
+    endings.values().removeIf(TaskRangeSet::isEmpty);
   }
 
   private void enqueue(TaskState element) {
@@ -484,7 +484,7 @@ public final class Job implements Listed {
       return;
     }
     narrowed = waiting.minus(heldBack).minus(resting);
-    for (TaskRuns runs : met) {
+    for (TaskRangeSet runs : met) {
       narrowed = narrowed.and(runs);
     }
   }

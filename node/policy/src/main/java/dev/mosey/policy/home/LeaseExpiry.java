@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Proof;
 import dev.mosey.protocol.id.NodeName;
@@ -11,9 +11,9 @@ import java.util.List;
 final class LeaseExpiry {
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
 
-  LeaseExpiry(Books books, HomeLinks links, Now now) {
+  LeaseExpiry(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
@@ -29,7 +29,7 @@ final class LeaseExpiry {
     if (!links.couldHaveHeard(now)) {
       return Decision.NOTHING;
     }
-    ReportReader reader = new ReportReader(books, links, now);
+    ReportReconciler reader = new ReportReconciler(books, links, now);
     for (NodeName node : books.hosts()) {
       boolean own = node.equals(books.openedBy().node()) && !links.leaseRules().ownToo();
       boolean speaks = own || links.speaks(node, books.limits(), now);
@@ -80,7 +80,7 @@ final class LeaseExpiry {
           "cannot forget " + node + ": that node holds these job records",
           "run 'mosq cancel' to stop jobs that should not run");
     }
-    ReportReader reader = new ReportReader(books, links, now);
+    ReportReconciler reader = new ReportReconciler(books, links, now);
     for (TaskKey task : books.placedAt(node)) {
       Reason why = InterruptionReasons.hostForgotten(node);
       reader.lost(task, books.elementOf(task), Proof.FORGOTTEN, why, lastWord(node));

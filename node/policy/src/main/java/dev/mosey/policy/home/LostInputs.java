@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.job.Exit;
@@ -36,13 +36,13 @@ final class LostInputs {
   }
 
   /** The ends of all that waits in vain. */
-  List<BooksEvent> ends(Books books, Now now) {
+  List<BooksEvent> ends(Books books, ClockReading now) {
     List<BooksEvent> events = new ArrayList<>();
     reasons.forEach(
         (number, why) -> {
           Job job = books.job(number);
           if (job != null && !job.waiting().isEmpty()) {
-            Exit exit = Exit.code(Deliveries.OWN_FAILURE).withReason(why);
+            Exit exit = Exit.code(PendingDeliveries.OWN_FAILURE).withReason(why);
             events.addAll(HomeCommands.endWaiting(job, job.waiting(), Outcome.FAILED, exit, now));
           }
         });

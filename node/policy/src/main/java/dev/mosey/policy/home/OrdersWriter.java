@@ -1,7 +1,7 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.GrantedLeases;
-import dev.mosey.policy.lease.Now;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.HostId;
@@ -30,16 +30,16 @@ import java.util.Set;
 final class OrdersWriter {
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
 
-  OrdersWriter(Books books, HomeLinks links, Now now) {
+  OrdersWriter(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
   }
 
   /** The answer to a node's report: about all that it holds and all that was given to it. */
-  List<Effect> answer(NodeName node) {
+  List<HomeEffect> answer(NodeName node) {
     HostLink link = links.host(node);
     Set<ProcessId> all = new LinkedHashSet<>(link.processes());
     for (TaskKey task : books.placedAt(node)) {
@@ -49,7 +49,7 @@ final class OrdersWriter {
   }
 
   /** What was just journalled about these processes. */
-  List<Effect> push(HostId host, Collection<ProcessId> processes) {
+  List<HomeEffect> push(HostId host, Collection<ProcessId> processes) {
     return write(links.link(host), processes);
   }
 
@@ -57,7 +57,7 @@ final class OrdersWriter {
    * The leases alone of what this report, which is not noted yet, says to be there; of what has
    * ended as well, so that it is not taken for lost before the report is read.
    */
-  List<Effect> renew(Report report) {
+  List<HomeEffect> renew(Report report) {
     List<Order> orders = new ArrayList<>();
     for (Report.Guest guest : report.guests()) {
       TaskKey task = books.taskOf(guest.id());
@@ -92,14 +92,14 @@ final class OrdersWriter {
         && element.host().session() <= host.session();
   }
 
-  private List<Effect> write(HostLink link, Collection<ProcessId> processes) {
+  private List<HomeEffect> write(HostLink link, Collection<ProcessId> processes) {
     List<Order> orders = new ArrayList<>();
     for (ProcessId id : processes) {
       orders.addAll(about(link, id));
     }
     Map<Long, JobSpec> specs = new HashMap<>();
     List<Order> together = new ArrayList<>(orders.size());
-    List<Effect> apart = new ArrayList<>();
+    List<HomeEffect> apart = new ArrayList<>();
     for (Order order : orders) {
       long job = order.id().job();
       JobSpec spec = order instanceof Order.Start ? books.job(job).spec() : null;
@@ -113,7 +113,8 @@ final class OrdersWriter {
       }
       together.add(order);
     }
-    List<Effect> effects = new ArrayList<>(send(link.host(), link.reportSeq(), together, specs));
+    List<HomeEffect> effects =
+        new ArrayList<>(send(link.host(), link.reportSeq(), together, specs));
     effects.addAll(apart);
     return effects;
   }
@@ -121,16 +122,16 @@ final class OrdersWriter {
   private JobSpec ofTask(JobSpec spec, ProcessId id) {
     return spec.retryMemory() == null
         ? spec
-        : MemoryAsked.after(spec, books.elementOf(books.taskOf(id)).failures());
+        : MemoryRequests.after(spec, books.elementOf(books.taskOf(id)).failures());
   }
 
   /** In one piece and without a number: who sends it cuts it, and numbers the pages. */
-  private List<Effect> send(
+  private List<HomeEffect> send(
       HostId host, long answers, List<Order> orders, Map<Long, JobSpec> specs) {
     return orders.isEmpty()
         ? List.of()
         : List.of(
-            new Effect.SendOrders(
+            new HomeEffect.SendOrders(
                 host.node(), new Orders(books.id(), 0, host, answers, orders, specs)));
   }
 

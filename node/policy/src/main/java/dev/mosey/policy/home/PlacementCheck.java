@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
@@ -19,18 +19,18 @@ import java.util.TreeMap;
 final class PlacementCheck {
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
   private final List<BooksEvent> events = new ArrayList<>();
-  private final Map<Long, TaskRuns> taken = new HashMap<>();
+  private final Map<Long, TaskRangeSet> taken = new HashMap<>();
   private final Map<NodeName, Integer> probes = new HashMap<>();
-  private final UserRoom users;
+  private final UserQuota users;
   private final Map<String, UserLoad> starting = new HashMap<>();
 
-  PlacementCheck(Books books, HomeLinks links, Now now) {
+  PlacementCheck(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
-    this.users = new UserRoom(books, links);
+    this.users = new UserQuota(books, links);
   }
 
   Decision decide(BooksCommand.Place place) {
@@ -64,8 +64,8 @@ final class PlacementCheck {
 
   private List<Run> startable(Job job, Assignment assignment) {
     List<Run> asked = assignment.tasks();
-    TaskRuns open = open(job, assignment);
-    TaskRuns before = taken.computeIfAbsent(job.number(), n -> new TaskRuns());
+    TaskRangeSet open = open(job, assignment);
+    TaskRangeSet before = taken.computeIfAbsent(job.number(), n -> new TaskRangeSet());
     NodeName node = assignment.host().node();
     int trusted = links.trust().room(node, now.bootMillis());
     if (trusted != Integer.MAX_VALUE) {
@@ -77,7 +77,7 @@ final class PlacementCheck {
     List<Run> result = new ArrayList<>();
     for (Run run : asked) {
       for (Run ready : job.ready().within(run)) {
-        TaskRuns free = TaskRuns.of(List.of(ready)).minus(before).minus(open);
+        TaskRangeSet free = TaskRangeSet.of(List.of(ready)).minus(before).minus(open);
         for (Run part : free.first(left, Integer.MAX_VALUE)) {
           result.add(part);
           before.add(part);
@@ -91,8 +91,8 @@ final class PlacementCheck {
   }
 
   /** Those of which their last host may have more to say: how they ended, or a newer image. */
-  private TaskRuns open(Job job, Assignment assignment) {
-    TaskRuns open = new TaskRuns();
+  private TaskRangeSet open(Job job, Assignment assignment) {
+    TaskRangeSet open = new TaskRangeSet();
     if (job.elements().isEmpty()) {
       return open;
     }
@@ -127,18 +127,18 @@ final class PlacementCheck {
   }
 
   private void place(Job job, List<Run> runs, Assignment assignment) {
-    Map<Integer, TaskRuns> byIncarnation = new TreeMap<>();
+    Map<Integer, TaskRangeSet> byIncarnation = new TreeMap<>();
     for (Run run : runs) {
       if (job.elements().isEmpty()) {
         int first = books.fromBackup().next(job.number(), 0);
-        byIncarnation.computeIfAbsent(first, i -> new TaskRuns()).add(run);
+        byIncarnation.computeIfAbsent(first, i -> new TaskRangeSet()).add(run);
         continue;
       }
       for (int position = run.from(); position <= run.to(); position++) {
         TaskState element = job.element(position);
         int last = element == null ? 0 : element.incarnation();
         int next = books.fromBackup().next(job.number(), last);
-        byIncarnation.computeIfAbsent(next, i -> new TaskRuns()).add(position);
+        byIncarnation.computeIfAbsent(next, i -> new TaskRangeSet()).add(position);
       }
     }
     byIncarnation.forEach(

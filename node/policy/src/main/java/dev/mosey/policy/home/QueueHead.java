@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.JobId;
@@ -33,7 +33,7 @@ public record QueueHead(
     long sinceMillis,
     Set<NodeName> avoid,
     Set<NodeName> shun,
-    MachineKind needs) {
+    MachineCompatibility needs) {
   /** Copies the collections. */
   public QueueHead {
     tasks = List.copyOf(tasks);

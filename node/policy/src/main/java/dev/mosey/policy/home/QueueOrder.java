@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.gossip.ClusterUse;
+import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.load.Loads;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -140,7 +140,7 @@ final class QueueOrder {
     /** The next job, for which its user has the turn less soon again. */
     private Job take() {
       Job job = next.job;
-      used += ClusterUse.BEGUN_SECONDS * job.startable() * Loads.demand(job.spec().resources());
+      used += ClusterUsage.BEGUN_SECONDS * job.startable() * Loads.demand(job.spec().resources());
       next = places.hasNext() ? places.next() : null;
       return job;
     }

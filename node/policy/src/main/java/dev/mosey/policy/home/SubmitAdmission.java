@@ -1,6 +1,6 @@
 package dev.mosey.policy.home;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.After;
@@ -13,9 +13,9 @@ import java.util.List;
 final class SubmitAdmission {
   private final Books books;
   private final HomeLinks links;
-  private final Now now;
+  private final ClockReading now;
 
-  SubmitAdmission(Books books, HomeLinks links, Now now) {
+  SubmitAdmission(Books books, HomeLinks links, ClockReading now) {
     this.books = books;
     this.links = links;
     this.now = now;
@@ -35,7 +35,7 @@ final class SubmitAdmission {
     }
     Decision refusal = refusal(submit.spec());
     if (refusal == null) {
-      refusal = new UserRoom(books, links).refusal(submit.spec());
+      refusal = new UserQuota(books, links).refusal(submit.spec());
     }
     if (refusal != null) {
       return refusal;

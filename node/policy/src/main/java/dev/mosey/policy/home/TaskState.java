@@ -1,7 +1,7 @@
 package dev.mosey.policy.home;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.event.BooksEvent;
@@ -64,13 +64,13 @@ public record TaskState(
     int checkpointOf,
     int move,
     int movesCount,
-    List<MoveLine> moves,
+    List<MoveRecord> moves,
     int failures,
     int restarts,
     boolean cancelled,
     boolean lapsed,
     long sinceMillis,
-    RecordedEnd ending,
+    RecordedExit ending,
     String why,
     List<Loss> losses,
     String held,
@@ -202,8 +202,8 @@ public record TaskState(
   }
 
   /** What the machine must be on which it goes on from its image; null = any. */
-  MachineKind needs() {
-    return image == null ? null : MachineKind.ofImage(image.format());
+  MachineCompatibility needs() {
+    return image == null ? null : MachineCompatibility.ofImage(image.format());
   }
 
   /** Whether the task is with a host. */
@@ -241,7 +241,7 @@ public record TaskState(
     return attempts.isEmpty() ? null : attempts.getLast().host();
   }
 
-  TaskState moved(MoveLine line, int newIncarnation, int attempt, Image from) {
+  TaskState moved(MoveRecord line, int newIncarnation, int attempt, Image from) {
     Draft draft = new Draft(this);
     draft.phase = Phase.PLACED;
     draft.incarnation = newIncarnation;
@@ -408,7 +408,7 @@ public record TaskState(
     return draft.done();
   }
 
-  TaskState ended(RecordedEnd how, HostId by, long at) {
+  TaskState ended(RecordedExit how, HostId by, long at) {
     Draft draft = new Draft(this);
     draft.phase = Phase.ENDED;
     draft.incarnation = how.incarnation();
@@ -488,13 +488,13 @@ public record TaskState(
     private int checkpointOf;
     private int move;
     private int movesCount;
-    private List<MoveLine> moves = List.of();
+    private List<MoveRecord> moves = List.of();
     private int failures;
     private int restarts;
     private boolean cancelled;
     private boolean lapsed;
     private long sinceMillis;
-    private RecordedEnd ending;
+    private RecordedExit ending;
     private String why;
     private Cause cause;
     private List<Loss> losses = List.of();

@@ -10,9 +10,9 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
  * packed stands still in its place.
  */
 final class GuestFreezing {
-  private final Handling handling;
+  private final HostTransition handling;
 
-  GuestFreezing(Handling handling) {
+  GuestFreezing(HostTransition handling) {
     this.handling = handling;
   }
 
@@ -54,11 +54,11 @@ final class GuestFreezing {
         continue;
       }
       if (guest.bodyThere()) {
-        handling.add(new GuestsEffect.RestBody(guest.id(), guest.incarnation(), all));
+        handling.add(new HostEffect.RestBody(guest.id(), guest.incarnation(), all));
         handling.reportSoon(guest.id().home());
       } else if (all && guest.phase().awaitsStart() && guest.startImage() == null) {
         String why = handling.table.self.node() + " is needed by its owner";
-        handling.refuse(GuestDraft.of(guest), RefusalCode.BLOCKED, why);
+        handling.refuse(GuestBuilder.of(guest), RefusalCode.BLOCKED, why);
       }
     }
     handling.changed();
@@ -67,15 +67,15 @@ final class GuestFreezing {
   private void freeze(Guest guest, FrozenBy by) {
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
-          handling.refuse(GuestDraft.of(guest), RefusalCode.STOPPED, "the task is being frozen");
+          handling.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, "the task is being frozen");
       case RUNNING, OFFERING -> {
         pausing(guest, by);
-        handling.add(new GuestsEffect.PauseBody(guest.id(), guest.incarnation()));
+        handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
       }
       case PAUSING -> pausing(guest, by);
       case PACKED, PARKED -> {
         handling.moveOff(guest, "the task is being frozen");
-        GuestDraft draft = GuestDraft.of(guest);
+        GuestBuilder draft = GuestBuilder.of(guest);
         draft.move = null;
         draft.frozen = by;
         stands(draft);
@@ -88,7 +88,7 @@ final class GuestFreezing {
 
   private void pausing(Guest guest, FrozenBy by) {
     handling.moveOff(guest, "the task is being frozen");
-    GuestDraft draft = GuestDraft.of(guest);
+    GuestBuilder draft = GuestBuilder.of(guest);
     draft.phase = Guest.Phase.PAUSING;
     draft.move = null;
     draft.frozen = by;
@@ -96,7 +96,7 @@ final class GuestFreezing {
   }
 
   /** It stands still: it leaves with what was packed, or stays as it is when that is nothing. */
-  void stands(GuestDraft draft) {
+  void stands(GuestBuilder draft) {
     if (draft.image != null) {
       handling.leave(
           draft.done(), InterruptionReasons.frozen(draft.frozen, handling.table.self.node()));
@@ -109,11 +109,11 @@ final class GuestFreezing {
   }
 
   private void goOn(Guest guest) {
-    GuestDraft draft = GuestDraft.of(guest);
+    GuestBuilder draft = GuestBuilder.of(guest);
     draft.frozen = null;
     if (guest.phase() == Guest.Phase.FROZEN) {
       boolean rests = handling.table.rests(guest);
-      handling.add(new GuestsEffect.RestBody(guest.id(), guest.incarnation(), rests));
+      handling.add(new HostEffect.RestBody(guest.id(), guest.incarnation(), rests));
       handling.resume(draft.done());
     } else if (guest.phase() == Guest.Phase.PAUSING && guest.frozen() == FrozenBy.HAND) {
       handling.put(draft);

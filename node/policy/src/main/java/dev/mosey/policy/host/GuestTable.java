@@ -1,8 +1,8 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.lease.Rules;
-import dev.mosey.policy.place.RoomKeeping;
-import dev.mosey.policy.place.RoomKeeping.Running;
+import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.place.BackfillReservation;
+import dev.mosey.policy.place.BackfillReservation.Running;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -27,9 +27,9 @@ final class GuestTable {
 
   final HostId self;
   final GuestsSettings settings;
-  final Rules rules;
+  final SafetyRules rules;
   Capacity capacity = new Capacity(Resources.NONE, 0);
-  GuestsInput.Mode mode = GuestsInput.Mode.BLOCKED;
+  HostInput.Mode mode = HostInput.Mode.BLOCKED;
 
   /** Whether the owner of this machine needs all of it. */
   boolean ownerNeeds;
@@ -38,7 +38,7 @@ final class GuestTable {
   RoomWish kept;
 
   /** What was accepted ahead of room. */
-  final Ahead ahead;
+  final PrefetchQueue ahead;
 
   /** The oldest session whose guests may be here. */
   long continues;
@@ -56,8 +56,8 @@ final class GuestTable {
   long repeatedAtMillis;
 
   private final TreeMap<ProcessId, NavigableMap<Integer, Guest>> guests = new TreeMap<>();
-  private final TreeMap<ProcessId, Arrival> arrivals = new TreeMap<>();
-  private final TreeMap<NodeName, Contact> contacts = new TreeMap<>();
+  private final TreeMap<ProcessId, IncomingMigration> arrivals = new TreeMap<>();
+  private final TreeMap<NodeName, HomeConnection> contacts = new TreeMap<>();
   private final TreeMap<NodeName, Long> accepted = new TreeMap<>();
   private final LinkedHashSet<String> signals = new LinkedHashSet<>();
   private Resources reserved = Resources.NONE;
@@ -70,7 +70,7 @@ final class GuestTable {
 
   /** Whether what has that home is let in. */
   boolean admits(NodeName home) {
-    return open() && (mode == GuestsInput.Mode.OPEN || home.equals(self.node()));
+    return open() && (mode == HostInput.Mode.OPEN || home.equals(self.node()));
   }
 
   /** Whether it stands still where it is until the owner of this machine needs that no more. */
@@ -78,11 +78,11 @@ final class GuestTable {
     return ownerNeeds && !guest.id().home().equals(self.node());
   }
 
-  GuestTable(HostId self, GuestsSettings settings, Rules rules) {
-    this(self, settings, rules, new Ahead());
+  GuestTable(HostId self, GuestsSettings settings, SafetyRules rules) {
+    this(self, settings, rules, new PrefetchQueue());
   }
 
-  private GuestTable(HostId self, GuestsSettings settings, Rules rules, Ahead ahead) {
+  private GuestTable(HostId self, GuestsSettings settings, SafetyRules rules, PrefetchQueue ahead) {
     this.self = self;
     this.settings = settings;
     this.rules = rules;
@@ -141,7 +141,7 @@ final class GuestTable {
   Map<String, List<String>> freeDevices(Resources wanted) {
     return capacity.devices().isEmpty()
         ? Map.of()
-        : Devices.choose(capacity.devices(), wanted, all());
+        : DeviceAllocator.choose(capacity.devices(), wanted, all());
   }
 
   List<Guest> all() {
@@ -179,21 +179,21 @@ final class GuestTable {
     count(old.phase().takesRoom(), old.spec(), -1);
   }
 
-  Arrival arrival(ProcessId id) {
+  IncomingMigration arrival(ProcessId id) {
     return arrivals.get(id);
   }
 
-  List<Arrival> arrivals() {
+  List<IncomingMigration> arrivals() {
     return List.copyOf(arrivals.values());
   }
 
-  void put(Arrival arrival) {
-    Arrival old = arrivals.put(arrival.id(), arrival);
+  void put(IncomingMigration arrival) {
+    IncomingMigration old = arrivals.put(arrival.id(), arrival);
     count(old != null, old == null ? null : old.spec(), -1);
     count(true, arrival.spec(), 1);
   }
 
-  void remove(Arrival arrival) {
+  void remove(IncomingMigration arrival) {
     if (arrivals.remove(arrival.id()) != null) {
       count(true, arrival.spec(), -1);
     }
@@ -233,7 +233,7 @@ final class GuestTable {
     arrivals
         .values()
         .forEach(each -> running.add(Running.of(each.spec(), epochMillis, epochMillis)));
-    return RoomKeeping.offer(kept, free(), freeSlots(), running).leaves(spec);
+    return BackfillReservation.offer(kept, free(), freeSlots(), running).leaves(spec);
   }
 
   /** Why this host can never run it, or null: it runs nothing, or lacks what is asked by name. */
@@ -245,16 +245,16 @@ final class GuestTable {
     return lacked == null ? null : self.node() + " lacks " + lacked;
   }
 
-  Contact contact(NodeName home) {
-    return contacts.computeIfAbsent(home, h -> new Contact(null));
+  HomeConnection contact(NodeName home) {
+    return contacts.computeIfAbsent(home, h -> new HomeConnection(null));
   }
 
-  Map<NodeName, Contact> contacts() {
+  Map<NodeName, HomeConnection> contacts() {
     return contacts;
   }
 
   void remember(BooksId books) {
-    contacts.put(books.home(), new Contact(books));
+    contacts.put(books.home(), new HomeConnection(books));
   }
 
   void accept(NodeName home) {

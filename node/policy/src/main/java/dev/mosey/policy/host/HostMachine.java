@@ -1,7 +1,7 @@
 package dev.mosey.policy.host;
 
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -39,20 +39,20 @@ public final class HostMachine {
    *
    * @param self this node in its new session; everything of earlier sessions has been ended
    * @param settings bounds and times
-   * @param rules {@link Rules#SAFE}
+   * @param rules {@link SafetyRules#SAFE}
    * @param spooled what {@code SpoolPut} remembered and {@code SpoolDrop} did not forget
    * @param books what {@code RememberBooks} remembered, the newest of each home
    */
   public HostMachine(
       HostId self,
       GuestsSettings settings,
-      Rules rules,
+      SafetyRules rules,
       Collection<Guest> spooled,
       Collection<BooksId> books) {
     table = new GuestTable(self, settings, rules);
     books.forEach(table::remember);
     for (Guest guest : spooled) {
-      GuestDraft draft = GuestDraft.of(guest);
+      GuestBuilder draft = GuestBuilder.of(guest);
       draft.bodyThere = false;
       table.put(draft.done());
       table.contact(guest.id().home());
@@ -67,7 +67,7 @@ public final class HostMachine {
   public HostMachine(
       HostId self,
       GuestsSettings settings,
-      Rules rules,
+      SafetyRules rules,
       Collection<Guest> spooled,
       Collection<BooksId> books,
       Carried carried) {
@@ -89,46 +89,46 @@ public final class HostMachine {
   }
 
   /** Takes an input and says what to do because of it, in order. */
-  public List<GuestsEffect> handle(GuestsInput input, Now now) {
+  public List<HostEffect> handle(HostInput input, ClockReading now) {
     table.awakeAt(now.bootMillis());
-    Handling handling = new Handling(table, now);
+    HostTransition handling = new HostTransition(table, now);
     switch (input) {
-      case GuestsInput.OrdersIn(var orders) -> new OrderTaker(handling).take(orders);
-      case GuestsInput.HomeForgotten(var home) -> new OrderTaker(handling).forget(home);
-      case GuestsInput.OfferIn in -> new GuestMoves(handling).offer(in);
-      case GuestsInput.TakeImageIn in -> new GuestMoves(handling).takeImage(in);
-      case GuestsInput.OfferWithdrawnIn(var withdrawn) ->
-          new GuestMoves(handling).withdrawn(withdrawn);
-      case GuestsInput.MoveOut out -> new GuestMoves(handling).out(out);
-      case GuestsInput.OfferAnswerIn(var answer) -> new GuestMoves(handling).answered(answer);
-      case GuestsInput.ImageTakenIn(var taken) -> new GuestMoves(handling).taken(taken);
-      case GuestsInput.ImageFetched fetched -> new GuestMoves(handling).fetched(fetched);
-      case GuestsInput.ImageFetchFailed failed -> new GuestMoves(handling).fetchFailed(failed);
-      case GuestsInput.Freeze(var id, var by) ->
+      case HostInput.OrdersIn(var orders) -> new OrdersHandler(handling).take(orders);
+      case HostInput.HomeForgotten(var home) -> new OrdersHandler(handling).forget(home);
+      case HostInput.OfferIn in -> new GuestMigrations(handling).offer(in);
+      case HostInput.TakeImageIn in -> new GuestMigrations(handling).takeImage(in);
+      case HostInput.OfferWithdrawnIn(var withdrawn) ->
+          new GuestMigrations(handling).withdrawn(withdrawn);
+      case HostInput.MoveOut out -> new GuestMigrations(handling).out(out);
+      case HostInput.OfferAnswerIn(var answer) -> new GuestMigrations(handling).answered(answer);
+      case HostInput.ImageTakenIn(var taken) -> new GuestMigrations(handling).taken(taken);
+      case HostInput.ImageFetched fetched -> new GuestMigrations(handling).fetched(fetched);
+      case HostInput.ImageFetchFailed failed -> new GuestMigrations(handling).fetchFailed(failed);
+      case HostInput.Freeze(var id, var by) ->
           new GuestFreezing(handling).byHost(table.newest(id), by);
-      case GuestsInput.NodeAway(var node) -> new GuestMoves(handling).away(node);
-      case GuestsInput.BodyStarted e -> new GuestBodies(handling).started(e);
-      case GuestsInput.BodyFailedToStart e -> new GuestBodies(handling).failedToStart(e);
-      case GuestsInput.BodyPacked e -> new GuestMoves(handling).packing(e);
-      case GuestsInput.BodyPaused e -> new GuestBodies(handling).paused(e);
-      case GuestsInput.BodyPauseFailed e -> new GuestBodies(handling).pauseFailed(e);
-      case GuestsInput.CheckpointFailed e -> new GuestBodies(handling).checkpointFailed(e);
-      case GuestsInput.BodyCheckpointed e -> new GuestBodies(handling).checkpointed(e);
-      case GuestsInput.BodyEnded e -> new GuestBodies(handling).ended(e);
-      case GuestsInput.BodyLost e -> new GuestBodies(handling).lost(e);
-      case GuestsInput.OutputTakenAll e -> new GuestBodies(handling).outputTaken(e);
-      case GuestsInput.Measured e -> new GuestBodies(handling).measured(e);
-      case GuestsInput.CapacityChanged(var capacity, var mode) -> {
+      case HostInput.NodeAway(var node) -> new GuestMigrations(handling).away(node);
+      case HostInput.BodyStarted e -> new WorkloadEventHandler(handling).started(e);
+      case HostInput.BodyFailedToStart e -> new WorkloadEventHandler(handling).failedToStart(e);
+      case HostInput.BodyPacked e -> new GuestMigrations(handling).packing(e);
+      case HostInput.BodyPaused e -> new WorkloadEventHandler(handling).paused(e);
+      case HostInput.BodyPauseFailed e -> new WorkloadEventHandler(handling).pauseFailed(e);
+      case HostInput.CheckpointFailed e -> new WorkloadEventHandler(handling).checkpointFailed(e);
+      case HostInput.BodyCheckpointed e -> new WorkloadEventHandler(handling).checkpointed(e);
+      case HostInput.BodyEnded e -> new WorkloadEventHandler(handling).ended(e);
+      case HostInput.BodyLost e -> new WorkloadEventHandler(handling).lost(e);
+      case HostInput.OutputTakenAll e -> new WorkloadEventHandler(handling).outputTaken(e);
+      case HostInput.Measured e -> new WorkloadEventHandler(handling).measured(e);
+      case HostInput.CapacityChanged(var capacity, var mode) -> {
         table.capacity = capacity;
         table.mode = mode;
         handling.changed();
       }
-      case GuestsInput.OwnerNeeds(var all) -> new GuestFreezing(handling).ownerNeeds(all);
-      case GuestsInput.RoomKept(var wish) -> table.kept = wish;
-      case GuestsInput.LeaveAll(var why) -> new Farewell(handling).leaveAll(why);
-      case GuestsInput.HandOver(var why) -> new Farewell(handling).handOver(why);
-      case GuestsInput.ReportDue(var home) -> handling.report(home);
-      case GuestsInput.Tick() -> new HostTimeouts(handling).tick();
+      case HostInput.OwnerNeeds(var all) -> new GuestFreezing(handling).ownerNeeds(all);
+      case HostInput.RoomKept(var wish) -> table.kept = wish;
+      case HostInput.LeaveAll(var why) -> new ShutdownDrain(handling).leaveAll(why);
+      case HostInput.HandOver(var why) -> new ShutdownDrain(handling).handOver(why);
+      case HostInput.ReportDue(var home) -> handling.report(home);
+      case HostInput.Tick() -> new HostTimeouts(handling).tick();
     }
     table.ahead.next(handling);
     return handling.effects();
@@ -161,13 +161,14 @@ public final class HostMachine {
         && table.all().stream()
             .allMatch(
                 guest ->
-                    Farewell.isCarried(guest)
+                    ShutdownDrain.isCarried(guest)
                         || !guest.bodyThere() && guest.phase() != Guest.Phase.ASKING);
   }
 
   /** What the next daemon is to have; only when {@link #isReadyToHandOver}. */
   public Carried carried() {
-    return new Carried(table.continues, table.all().stream().filter(Farewell::isCarried).toList());
+    return new Carried(
+        table.continues, table.all().stream().filter(ShutdownDrain::isCarried).toList());
   }
 
   /** The oldest session of this node whose guests may be here: see {@code Report}. */
@@ -191,7 +192,7 @@ public final class HostMachine {
   }
 
   /** Room reserved for moves to here that have not come yet. */
-  public List<Arrival> arrivals() {
+  public List<IncomingMigration> arrivals() {
     return table.arrivals();
   }
 
@@ -229,14 +230,14 @@ public final class HostMachine {
   /** The books that are obeyed, the newest of each home. */
   public List<BooksId> obeyed() {
     return table.contacts().values().stream()
-        .map(Contact::books)
+        .map(HomeConnection::books)
         .filter(books -> books != null)
         .toList();
   }
 
   /** What a report to this home would hold now. */
   public List<Report.Guest> reported(NodeName home) {
-    return table.of(home).stream().map(guest -> Handling.reported(table, guest)).toList();
+    return table.of(home).stream().map(guest -> HostTransition.reported(table, guest)).toList();
   }
 
   /** Whether it stands still because the owner of this machine needs that. */

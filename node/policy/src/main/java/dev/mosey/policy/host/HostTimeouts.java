@@ -13,16 +13,16 @@ final class HostTimeouts {
   /** So long after its lease the keeper has ended a body, if it can be ended. Homes wait less. */
   private static final long KILL_MILLIS = 1_000;
 
-  private final Handling handling;
+  private final HostTransition handling;
   private final GuestTable table;
 
-  HostTimeouts(Handling handling) {
+  HostTimeouts(HostTransition handling) {
     this.handling = handling;
     this.table = handling.table;
   }
 
   /** Whether so little of the lease is left that a checkpoint is due. */
-  static boolean isEnding(Guest guest, Handling handling) {
+  static boolean isEnding(Guest guest, HostTransition handling) {
     long asked = guest.spec().leaseMillis();
     long usual = handling.table.settings.checkpointMillis();
     long margin = asked > 0 ? Math.min(usual, asked / 4) : usual;
@@ -33,15 +33,15 @@ final class HostTimeouts {
     table.all().forEach(this::look);
     if (handling.now.bootMillis() - table.repeatedAtMillis >= table.settings.reportMillis()) {
       table.repeatedAtMillis = handling.now.bootMillis();
-      table.all().forEach(new GuestMoves(handling)::repeat);
+      table.all().forEach(new GuestMigrations(handling)::repeat);
     }
-    for (Arrival arrival : table.arrivals()) {
+    for (IncomingMigration arrival : table.arrivals()) {
       if (handling.now.bootMillis() >= arrival.until()) {
         table.remove(arrival);
         handling.changed();
       }
     }
-    for (Map.Entry<NodeName, Contact> entry : List.copyOf(table.contacts().entrySet())) {
+    for (Map.Entry<NodeName, HomeConnection> entry : List.copyOf(table.contacts().entrySet())) {
       boolean guests = !table.of(entry.getKey()).isEmpty();
       if (entry.getValue().isDue(guests, handling.now.bootMillis(), table.settings)) {
         handling.report(entry.getKey());
@@ -57,7 +57,7 @@ final class HostTimeouts {
         if (waited >= table.settings.aheadPatienceMillis()) {
           table.ahead.waitedInVain();
           handling.refuse(
-              GuestDraft.of(guest),
+              GuestBuilder.of(guest),
               RefusalCode.FULL,
               table.self.node() + " no longer has free capacity");
         }
@@ -66,7 +66,7 @@ final class HostTimeouts {
         long waited = handling.now.epochMillis() - guest.arrivedAtMillis();
         if (!covered && waited > table.settings.reservationMillis()) {
           handling.refuse(
-              GuestDraft.of(guest),
+              GuestBuilder.of(guest),
               RefusalCode.STALE,
               "timed out waiting for a lease from the home node");
         } else {
@@ -93,7 +93,7 @@ final class HostTimeouts {
   private void giveUpBody(Guest guest) {
     long now = handling.now.bootMillis();
     if (guest.bodyThere() && !guest.lease().coversAt(now - KILL_MILLIS)) {
-      GuestDraft draft = GuestDraft.of(guest);
+      GuestBuilder draft = GuestBuilder.of(guest);
       draft.bodyThere = false;
       handling.put(draft);
     }
@@ -103,11 +103,11 @@ final class HostTimeouts {
     if (guest.phase() == Guest.Phase.RUNNING
         && savesItself(guest.spec())
         && (isEnding(guest, handling) || !table.rests(guest) && isCheckpointDue(guest))) {
-      GuestDraft draft = GuestDraft.of(guest);
+      GuestBuilder draft = GuestBuilder.of(guest);
       draft.phase = Guest.Phase.PAUSING;
       draft.savedAtMillis = handling.now.bootMillis();
       table.put(draft.done());
-      handling.add(new GuestsEffect.PauseBody(guest.id(), guest.incarnation()));
+      handling.add(new HostEffect.PauseBody(guest.id(), guest.incarnation()));
       return;
     }
     boolean timeIsUp = guest.move() != null && handling.now.bootMillis() >= guest.move().until();
@@ -118,7 +118,7 @@ final class HostTimeouts {
       // Only without the rule that the source waits; with it the attempt has no end but the home's.
       handling.resume(guest);
     } else {
-      new GuestMoves(handling).giveUp(guest, guest.move().node() + " did not answer in time");
+      new GuestMigrations(handling).giveUp(guest, guest.move().node() + " did not answer in time");
     }
   }
 

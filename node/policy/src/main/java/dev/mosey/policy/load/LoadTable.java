@@ -230,7 +230,7 @@ public final class LoadTable {
       long age = Math.max(0, nowMillis - sampled[row]);
       order[row] = (urgent[row] > 0 ? 0 : age + 1) << 20 | row;
     }
-    Smallest.first(order, size, Math.min(most, size));
+    SmallestValues.first(order, size, Math.min(most, size));
     List<LoadReport> window = new ArrayList<>(Math.min(most, size));
     for (int i = 0; i < Math.min(most, size); i++) {
       int row = (int) (order[i] & 0xFFFFF);

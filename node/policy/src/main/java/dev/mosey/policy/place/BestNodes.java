@@ -1,8 +1,8 @@
 package dev.mosey.policy.place;
 
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.Market;
 import dev.mosey.policy.balance.NodeState;
+import dev.mosey.policy.balance.PricingContext;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class BestNodes {
   public static List<Choice> choose(
       BalancePolicy policy, List<NodeState> nodes, Resources request, int count) {
     List<NodeState> states = new ArrayList<>(nodes);
-    Market market = Market.of(nodes);
+    PricingContext market = PricingContext.of(nodes);
     List<Choice> choices = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       NodeState best =

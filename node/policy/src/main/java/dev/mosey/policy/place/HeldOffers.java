@@ -91,7 +91,7 @@ public final class HeldOffers {
   public void used(NodeName host, JobId job, JobSpec spec, int tasks, long nowMillis) {
     Standing known = standing.get(host);
     KeptRoom kept = known == null ? null : kept(known, nowMillis);
-    boolean soonOver = Room.mayTake(kept, job, spec);
+    boolean soonOver = OfferedCapacity.mayTake(kept, job, spec);
     used(host, new Flight(spec.resources(), job, soonOver, nowMillis), tasks);
   }
 

@@ -32,20 +32,20 @@ public final class Placement {
   private final NodeName home;
   private final int lookAhead;
   private final RandomGenerator random;
-  private final RoomWishes wishes;
+  private final ReservationRequests wishes;
   private final BiPredicate<JobSpec, NodeName> isWarm;
   private final Map<NodeName, Integer> given;
-  private final Map<NodeName, Room> rooms = new LinkedHashMap<>();
+  private final Map<NodeName, OfferedCapacity> rooms = new LinkedHashMap<>();
   private final List<Assignment> assignments = new ArrayList<>();
   private final List<QueueHead> blocked = new ArrayList<>();
 
   private Placement(
       BalancePolicy policy,
       NodeName home,
-      List<Room> rooms,
+      List<OfferedCapacity> rooms,
       int lookAhead,
       RandomGenerator random,
-      RoomWishes wishes,
+      ReservationRequests wishes,
       Map<NodeName, Integer> given,
       BiPredicate<JobSpec, NodeName> isWarm) {
     this.isWarm = isWarm;
@@ -82,7 +82,7 @@ public final class Placement {
       BalancePolicy policy,
       NodeName home,
       List<QueueHead> heads,
-      List<Room> rooms,
+      List<OfferedCapacity> rooms,
       int lookAhead,
       RandomGenerator random) {
     return match(
@@ -100,10 +100,10 @@ public final class Placement {
       BalancePolicy policy,
       NodeName home,
       List<QueueHead> heads,
-      List<Room> rooms,
+      List<OfferedCapacity> rooms,
       int lookAhead,
       RandomGenerator random,
-      RoomWishes wishes,
+      ReservationRequests wishes,
       Map<NodeName, Integer> given,
       BiPredicate<JobSpec, NodeName> isWarm) {
     Placement round = new Placement(policy, home, rooms, lookAhead, random, wishes, given, isWarm);
@@ -150,16 +150,16 @@ public final class Placement {
     return placed == tasks;
   }
 
-  private static boolean lacks(Room room, Resources request) {
+  private static boolean lacks(OfferedCapacity room, Resources request) {
     return request.lackedBy(room.state().has()) != null;
   }
 
   /** Places up to so many of its tasks behind the first ones; returns how many. */
-  private int spread(QueueHead head, int done, int tasks, ToIntFunction<Room> most) {
+  private int spread(QueueHead head, int done, int tasks, ToIntFunction<OfferedCapacity> most) {
     Map<NodeName, Integer> fits = new LinkedHashMap<>();
     Set<NodeName> shunned = shunned(head);
     int room = 0;
-    for (Room one : rooms.values()) {
+    for (OfferedCapacity one : rooms.values()) {
       NodeName name = one.state().name();
       boolean allowed =
           head.spec().mayRunOn(name) && !head.avoids(one.state()) && !shunned.contains(name);
@@ -177,7 +177,7 @@ public final class Placement {
         if (head.now()) {
           given.merge(share.getKey(), count, Integer::sum);
         }
-        Room host = rooms.get(share.getKey());
+        OfferedCapacity host = rooms.get(share.getKey());
         assignments.add(
             new Assignment(head.id().number(), first(runs, count), host.state().host()));
         runs = behind(runs, count);
@@ -232,7 +232,7 @@ public final class Placement {
   /** Hosts, best first for one more process. */
   private List<NodeName> order(QueueHead head, Map<NodeName, Integer> fits) {
     List<NodeState> states = fits.keySet().stream().map(name -> rooms.get(name).state()).toList();
-    return Ranking.of(
+    return HostRanking.of(
         policy,
         home,
         states,

@@ -39,7 +39,7 @@ class BalanceDecisionPropertyTest {
     return node.load() * node.cores() * node.speed() * Loads.slowness(node.load(), node.speed());
   }
 
-  private static Situation random(SplittableRandom random) {
+  private static BalanceInput random(SplittableRandom random) {
     List<NodeState> peers = new ArrayList<>();
     for (int i = 0; i < random.nextInt(1, 20); i++) {
       int cores = random.nextInt(1, 9);
@@ -70,7 +70,7 @@ class BalanceDecisionPropertyTest {
   void everyMoveCrossesTheDifferentialPaysAndKeepsResidency(
       @ForAll long seed, @ForAll boolean threshold) {
     SplittableRandom random = new SplittableRandom(seed);
-    Situation situation = random(random);
+    BalanceInput situation = random(random);
     Tunes tunes = Tunes.DEFAULTS;
     BalanceDecision decision = policy(threshold).decide(situation, random);
     Map<NodeName, NodeState> nodes = new HashMap<>();
@@ -113,7 +113,7 @@ class BalanceDecisionPropertyTest {
   @Property(seed = "1", tries = 2_000)
   void noMoveIsUndoneByTheSameRule(@ForAll long seed, @ForAll boolean threshold) {
     SplittableRandom random = new SplittableRandom(seed);
-    Situation situation = random(random);
+    BalanceInput situation = random(random);
     BalanceDecision decision = policy(threshold).decide(situation, random);
     for (Departure departure : decision.departures().stream().limit(1).toList()) {
       NodeState target =
@@ -121,7 +121,7 @@ class BalanceDecisionPropertyTest {
               .filter(peer -> peer.name().equals(departure.target()))
               .findFirst()
               .orElseThrow();
-      Situation back =
+      BalanceInput back =
           situation(
               target.withArrival(Resources.NONE),
               List.of(situation.self().withDeparture(Resources.NONE)),
@@ -135,7 +135,7 @@ class BalanceDecisionPropertyTest {
   @Property(seed = "1", tries = 500)
   void everyProcessIsInExactlyOneOfBothLists(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    Situation situation = random(random);
+    BalanceInput situation = random(random);
     BalanceDecision decision = new ThresholdPolicy(Tunes.DEFAULTS).decide(situation, random);
     Set<Object> all = new HashSet<>(decision.stays().keySet());
     decision.departures().forEach(d -> assertThat(all.add(d.id())).isTrue());
@@ -144,7 +144,7 @@ class BalanceDecisionPropertyTest {
 
   @Property(seed = "1", tries = 200)
   void theSameArgumentsGiveTheSameDecision(@ForAll long seed) {
-    Situation situation = random(new SplittableRandom(seed));
+    BalanceInput situation = random(new SplittableRandom(seed));
     ThresholdPolicy policy = new ThresholdPolicy(Tunes.DEFAULTS);
     assertThat(policy.decide(situation, new SplittableRandom(seed)))
         .isEqualTo(policy.decide(situation, new SplittableRandom(seed)));

@@ -149,7 +149,7 @@ final class BalanceSamples {
   }
 
   /** The same, which goes on only on such machines. */
-  static Candidate needing(Candidate candidate, MachineKind kind) {
+  static Candidate needing(Candidate candidate, MachineCompatibility kind) {
     return changed(candidate, draft -> draft.needs = kind);
   }
 
@@ -185,7 +185,7 @@ final class BalanceSamples {
     private List<NodeName> not;
     private double busyCores;
     private long dirtyBytes;
-    private MachineKind needs;
+    private MachineCompatibility needs;
 
     Draft(Candidate of) {
       request = of.request();
@@ -205,8 +205,8 @@ final class BalanceSamples {
     return new ProcessId(ALPHA, number, ProcessId.SINGLE);
   }
 
-  static Situation situation(NodeState self, List<NodeState> peers, Candidate... candidates) {
-    return new Situation(
+  static BalanceInput situation(NodeState self, List<NodeState> peers, Candidate... candidates) {
+    return new BalanceInput(
         self, peers, List.of(candidates), new MoveCosts(0.5, 50 << 20, Map.of()), 100, false);
   }
 }

@@ -3,7 +3,7 @@ package dev.mosey.policy.balance;
 import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.load.Loads;
-import dev.mosey.policy.load.TwoLoads;
+import dev.mosey.policy.load.SmoothedLoads;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.HostId;
@@ -68,8 +68,8 @@ final class BalanceWorld {
     final int slots;
     final List<Proc> procs = new ArrayList<>();
     final LoadTable table = new LoadTable(1_024, 3);
-    final Underway<ProcessId> underway = new Underway<>(500, 10_000, 1_000);
-    TwoLoads loads = TwoLoads.NONE;
+    final InFlightLoad<ProcessId> underway = new InFlightLoad<>(500, 10_000, 1_000);
+    SmoothedLoads loads = SmoothedLoads.NONE;
     int arriving;
     NodeName last;
     long seq;
@@ -184,8 +184,8 @@ final class BalanceWorld {
       return;
     }
     int leaving = node.procs.size() - node.staying();
-    Situation situation =
-        new Situation(
+    BalanceInput situation =
+        new BalanceInput(
             own.withLoad(node.loads.own()),
             List.copyOf(node.underway.over(states, now).values()),
             node.procs.stream().map(this::candidate).toList(),

@@ -60,8 +60,8 @@ class MovesAsideTest {
 
   @Test
   void nothingIsSentWhereItCouldNotGoOn() {
-    MachineKind kind = new MachineKind(7, "debian-glibc-2.36", "abc", 0);
-    MachineKind lesser = new MachineKind(3, "debian-glibc-2.36", "abc", 0);
+    MachineCompatibility kind = new MachineCompatibility(7, "debian-glibc-2.36", "abc", 0);
+    MachineCompatibility lesser = new MachineCompatibility(3, "debian-glibc-2.36", "abc", 0);
     NodeState beta = node("beta", 0).having(Resources.of(lesser.published()));
     NodeState gamma = node("gamma", 1).having(Resources.of(kind.published()));
     Candidate live = needing(begun(process(1, 1_000, MoveMode.LIVE, 1 << 16, 1 << 20)), kind);
@@ -96,7 +96,7 @@ class MovesAsideTest {
 
   @Test
   void whatIsOnItsWayCountsUntilTheTargetHasReportedIt() {
-    Underway<ProcessId> underway = new Underway<>(500, 10_000, 2);
+    InFlightLoad<ProcessId> underway = new InFlightLoad<>(500, 10_000, 2);
     underway.add(id(1), BETA, Resources.of(2, 100), 1_000);
     Map<NodeName, NodeState> seen = underway.over(Map.of(BETA, node("beta", 1, 1, 4, 300)), 1_200);
     assertThat(seen.get(BETA).load()).isEqualTo(1.5);
@@ -110,7 +110,7 @@ class MovesAsideTest {
 
   @Test
   void whatIsUnderWayLapsesAndIsBounded() {
-    Underway<ProcessId> underway = new Underway<>(500, 10_000, 2);
+    InFlightLoad<ProcessId> underway = new InFlightLoad<>(500, 10_000, 2);
     for (int i = 1; i <= 3; i++) {
       underway.add(id(i), BETA, Resources.NONE, 1_000);
     }

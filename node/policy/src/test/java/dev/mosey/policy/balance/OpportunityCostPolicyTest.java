@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class OpportunityCostPolicyTest {
   private static final OpportunityCostPolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
-  private static final Market THREE = new Market(3);
+  private static final PricingContext THREE = new PricingContext(3);
   private static final Resources GIB = Resources.of(Map.of(Resources.MEMORY_MB, 1_024.0));
 
   private static double price(NodeState node, Resources request) {
@@ -51,7 +51,7 @@ class OpportunityCostPolicyTest {
   @Test
   void memoryIsDearerAmongMoreNodes() {
     NodeState full = memory(node("alpha", 0, 1, 4, 0), 500);
-    assertThat(POLICY.price(full, GIB, new Market(100)))
+    assertThat(POLICY.price(full, GIB, new PricingContext(100)))
         .isGreaterThan(POLICY.price(full, GIB, THREE));
   }
 
@@ -73,10 +73,10 @@ class OpportunityCostPolicyTest {
   void pricesAreFiniteWhateverIsReported() {
     NodeState absurd = memory(node("alpha", 1e9, 1e-9, 1, 0), -1_000_000_000_000L);
     assertThat(price(absurd, GIB)).isFinite();
-    assertThat(POLICY.price(absurd, GIB, new Market(1_000_000))).isFinite();
+    assertThat(POLICY.price(absurd, GIB, new PricingContext(1_000_000))).isFinite();
   }
 
-  private static Situation random(RandomGenerator random, double caution) {
+  private static BalanceInput random(RandomGenerator random, double caution) {
     List<NodeState> peers = new ArrayList<>();
     int count = 1 + random.nextInt(6);
     for (int i = 0; i < count; i++) {
@@ -94,7 +94,7 @@ class OpportunityCostPolicyTest {
       candidates.add(BalanceSamples.process(i + 1, random.nextInt(60)));
     }
     NodeState self = node("alpha", 8 * random.nextDouble(), 1, 1 + random.nextInt(4), 0);
-    return new Situation(
+    return new BalanceInput(
         self, peers, candidates, MoveCosts.of(Tunes.DEFAULTS, Map.of()), 8, false, caution);
   }
 
@@ -103,7 +103,7 @@ class OpportunityCostPolicyTest {
   void neverMovesForAGainUnderTheThreshold(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     double caution = 1 + random.nextInt(4);
-    Situation situation = random(random, caution);
+    BalanceInput situation = random(random, caution);
     List<Departure> departures = POLICY.decide(situation, random).departures();
     double margin = Tunes.DEFAULTS.number(Tune.COST_MARGIN) * caution;
     for (Departure departure : departures) {
@@ -128,7 +128,7 @@ class OpportunityCostPolicyTest {
   @Property(seed = "1", tries = 2_000)
   void noMoveIsUndoneByTheSameRule(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    Situation situation = random(random, 1);
+    BalanceInput situation = random(random, 1);
     for (Departure departure :
         POLICY.decide(situation, random).departures().stream().limit(1).toList()) {
       NodeState target =
@@ -136,8 +136,8 @@ class OpportunityCostPolicyTest {
               .filter(peer -> peer.name().equals(departure.target()))
               .findFirst()
               .orElseThrow();
-      Situation back =
-          new Situation(
+      BalanceInput back =
+          new BalanceInput(
               target.withArrival(Resources.NONE),
               List.of(situation.self().withDeparture(Resources.NONE)),
               List.of(BalanceSamples.process(1, 100_000)),
@@ -154,9 +154,9 @@ class OpportunityCostPolicyTest {
     List<NodeState> peers = List.of(node("beta", 0, 1, 1, 0));
     List<Candidate> candidates = List.of(BalanceSamples.process(1, 6));
     MoveCosts costs = MoveCosts.of(Tunes.DEFAULTS, Map.of());
-    Situation trusting = new Situation(self, peers, candidates, costs, 8, false);
+    BalanceInput trusting = new BalanceInput(self, peers, candidates, costs, 8, false);
     assertThat(POLICY.decide(trusting, new SplittableRandom(1)).departures()).hasSize(1);
-    Situation wary = new Situation(self, peers, candidates, costs, 8, false, 16);
+    BalanceInput wary = new BalanceInput(self, peers, candidates, costs, 8, false, 16);
     BalanceDecision decision = POLICY.decide(wary, new SplittableRandom(1));
     assertThat(decision.departures()).isEmpty();
     assertThat(decision.stays().values())

@@ -30,11 +30,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ThresholdPolicyTest {
-  private static BalanceDecision decide(Situation situation) {
+  private static BalanceDecision decide(BalanceInput situation) {
     return decide(situation, Tunes.DEFAULTS);
   }
 
-  private static BalanceDecision decide(Situation situation, Tunes tunes) {
+  private static BalanceDecision decide(BalanceInput situation, Tunes tunes) {
     return new ThresholdPolicy(tunes).decide(situation, new SplittableRandom(1));
   }
 
@@ -221,8 +221,8 @@ class ThresholdPolicyTest {
     BalanceDecision batch =
         decide(situation(node("alpha", 40), List.of(node("beta", 0)), processes(40, 60)));
     assertThat(batch.departures()).hasSize(16);
-    Situation few =
-        new Situation(
+    BalanceInput few =
+        new BalanceInput(
             node("alpha", 40),
             List.of(node("beta", 0)),
             List.of(processes(40, 60)),
@@ -274,8 +274,8 @@ class ThresholdPolicyTest {
 
   @Test
   void aNodeThatStaysAndTheStaticPolicyKeepAll() {
-    Situation told =
-        new Situation(
+    BalanceInput told =
+        new BalanceInput(
             node("alpha", 9),
             List.of(node("beta", 0)),
             List.of(process(1, 60)),
@@ -341,10 +341,10 @@ class ThresholdPolicyTest {
   @Test
   void whatAMoveWouldBringIsToldOfEveryOpenNodeAlsoWhereItDoesNotPay() {
     List<NodeState> peers = List.of(node("beta", 4), closed(node("delta", 0)), node("gamma", 1));
-    List<Prospect> prospects =
+    List<MoveEstimate> prospects =
         new ThresholdPolicy(Tunes.DEFAULTS)
             .prospects(situation(node("alpha", 4), peers, process(1, 60)));
-    assertThat(prospects).extracting(Prospect::node).containsExactly(GAMMA, BETA);
+    assertThat(prospects).extracting(MoveEstimate::node).containsExactly(GAMMA, BETA);
     // Half as many there, itself counted: half of the 60 s that it is taken to have left.
     assertThat(prospects.getFirst().gainSeconds()).isCloseTo(30, within(0.1));
     assertThat(prospects.getLast().gainSeconds()).isNegative();
@@ -362,9 +362,10 @@ class ThresholdPolicyTest {
   }
 
   private static List<Departure> departuresFromBeta(double homeLoad, Set<ProcessId> waiting) {
-    Situation idle = situation(node("beta", 0.2), List.of(node("alpha", homeLoad)), process(1, 60));
+    BalanceInput idle =
+        situation(node("beta", 0.2), List.of(node("alpha", homeLoad)), process(1, 60));
     return decide(
-            new Situation(
+            new BalanceInput(
                 idle.self(), idle.peers(), idle.candidates(), idle.costs(), 1, false, 1, waiting))
         .departures();
   }

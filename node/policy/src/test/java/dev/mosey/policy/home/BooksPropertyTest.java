@@ -2,7 +2,7 @@ package dev.mosey.policy.home;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -142,7 +142,8 @@ class BooksPropertyTest {
     Books restored = Books.restore(read, BooksLimits.USUAL);
     restored.restoreUsed(books.used());
     assertThat(restored).isEqualTo(books).hasSameHashCodeAs(books);
-    HomeMachine other = new HomeMachine(restored, HomeMachineFixture.RULES, Rules.SAFE, home.now());
+    HomeMachine other =
+        new HomeMachine(restored, HomeMachineFixture.RULES, SafetyRules.SAFE, home.now());
     assertThat(heads(other)).isEqualTo(heads(home.machine));
     assertThat(restored.liveJobs()).isEqualTo(books.liveJobs());
   }
@@ -187,7 +188,7 @@ class BooksPropertyTest {
         () -> {
           Books books = home.machine.books();
           List<Job> live = books.jobs().stream().filter(job -> !job.isEnded()).toList();
-          List<Job> sorted = live.stream().sorted(Listed.ORDER).toList();
+          List<Job> sorted = live.stream().sorted(ListSortKey.ORDER).toList();
           assertThat(books.listed(null)).containsExactlyElementsOf(sorted);
           assertThat(books.newest(Long.MAX_VALUE)).containsExactlyElementsOf(live.reversed());
           if (!sorted.isEmpty()) {

@@ -7,7 +7,7 @@ import static dev.mosey.policy.home.HomeSamples.GAMMA;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -71,7 +71,7 @@ class CheckpointsTest {
   }
 
   private boolean isChecked(int image) {
-    return home.effects.contains(new Effect.CheckImage(id(number), kept(image)));
+    return home.effects.contains(new HomeEffect.CheckImage(id(number), kept(image)));
   }
 
   private void failsToRestore(HostId host, RefusalCode code) {
@@ -130,7 +130,7 @@ class CheckpointsTest {
   @Test
   void aCheckpointThatNoNodeCanRestoreIsGivenUpAfterAnHour() {
     home.place(number, BETA, 0);
-    String format = MachineKind.of(Set.of("avx512f"), "glibc", "build").format();
+    String format = MachineCompatibility.of(Set.of("avx512f"), "glibc", "build").format();
     Image image = new Image(kept(1).blob(), format, HOME, 0, 0, 1);
     home.run(new BooksCommand.ImageKept(id(number), element().incarnation(), image));
     isLost();
@@ -183,7 +183,7 @@ class CheckpointsTest {
     assertThat(avoided()).contains(GAMMA.node());
     damaged(2);
     assertThat(avoided()).isEmpty();
-    assertThat(home.effects).as("the scheduler is told").contains(new Effect.QueueChanged());
+    assertThat(home.effects).as("the scheduler is told").contains(new HomeEffect.QueueChanged());
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 
@@ -290,7 +290,7 @@ class CheckpointsTest {
     home.report(BETA, guest(number, incarnation, left));
     assertThat(home.effects)
         .contains(
-            new Effect.FetchImage(id(number), incarnation, HomeSamples.image(2, BETA.node())));
+            new HomeEffect.FetchImage(id(number), incarnation, HomeSamples.image(2, BETA.node())));
   }
 
   @Test
@@ -300,7 +300,7 @@ class CheckpointsTest {
         BETA,
         guest(number, 1, HomeMachineFixture.asks(1, GAMMA, HomeSamples.image(2, GAMMA.node()))));
     home.report(GAMMA, guest(number, 2, new GuestState.Refused(RefusalCode.NO_IMAGE, "gone")));
-    assertThat(home.effects).noneMatch(Effect.CheckImage.class::isInstance);
+    assertThat(home.effects).noneMatch(HomeEffect.CheckImage.class::isInstance);
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 }

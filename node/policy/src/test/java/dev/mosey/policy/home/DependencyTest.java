@@ -42,7 +42,7 @@ class DependencyTest {
     long second = home.submit(HomeSamples.job().after(after(After.Kind.OK, first)).spec());
     assertThat(home.place(second, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     assertThat(home.machine.view().why(job(second), 0, Map.of(), home.now()))
-        .extracting(WhyWaiting::reason)
+        .extracting(PendingReason::reason)
         .isEqualTo(PendingReasons.dependency(new JobId(HOME, first)));
     runs(first, 0);
     assertThat(job(second).ready().contains(0)).isTrue();
@@ -100,7 +100,7 @@ class DependencyTest {
   void asksAnotherHomeAndGoesByItsAnswer() {
     JobId elsewhere = new JobId(NodeName.of("delta"), 9);
     long job = home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
-    assertThat(home.effects).contains(new Effect.AskDependency(elsewhere));
+    assertThat(home.effects).contains(new HomeEffect.AskDependency(elsewhere));
     home.run(new BooksCommand.DependencyEnded(elsewhere, null, List.of(Run.of(0)), List.of()));
     assertThat(job(job).ready().contains(0)).isTrue();
   }
@@ -118,7 +118,7 @@ class DependencyTest {
     JobId elsewhere = new JobId(NodeName.of("delta"), 9);
     home.submit(HomeSamples.job().after(new After(After.Kind.OK, elsewhere)).spec());
     home.restart();
-    assertThat(home.effects).contains(new Effect.AskDependency(elsewhere));
+    assertThat(home.effects).contains(new HomeEffect.AskDependency(elsewhere));
   }
 
   @Test

@@ -5,20 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.ThresholdPolicy;
-import dev.mosey.policy.gossip.UseTable;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
-import dev.mosey.policy.place.FreeRoom;
-import dev.mosey.policy.place.HomeTurns;
-import dev.mosey.policy.place.HomeTurns.Claim;
-import dev.mosey.policy.place.HomeTurns.Division;
-import dev.mosey.policy.place.HomeTurns.Share;
-import dev.mosey.policy.place.Invitees;
-import dev.mosey.policy.place.NextInLine;
+import dev.mosey.policy.gossip.UsageTable;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
+import dev.mosey.policy.place.BackfillReservation;
+import dev.mosey.policy.place.FreeCapacity;
+import dev.mosey.policy.place.HomeFairShare;
+import dev.mosey.policy.place.HomeFairShare.Claim;
+import dev.mosey.policy.place.HomeFairShare.Division;
+import dev.mosey.policy.place.HomeFairShare.Share;
+import dev.mosey.policy.place.NextJobSelector;
+import dev.mosey.policy.place.OfferRecipients;
+import dev.mosey.policy.place.OfferedCapacity;
 import dev.mosey.policy.place.Placement;
-import dev.mosey.policy.place.Room;
-import dev.mosey.policy.place.RoomKeeping;
-import dev.mosey.policy.place.RoomWishes;
+import dev.mosey.policy.place.ReservationRequests;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
@@ -68,24 +68,24 @@ class FairTurnsTest {
   private final class Node {
     private final HostId id;
     private final HomeMachine home;
-    private final UseTable use;
-    private final RoomWishes wishes = new RoomWishes();
+    private final UsageTable use;
+    private final ReservationRequests wishes = new ReservationRequests();
     private NodeName wishedAt;
-    private final RoomKeeping keeping = new RoomKeeping(10 * SECOND);
+    private final BackfillReservation keeping = new BackfillReservation(10 * SECOND);
     private final List<Guest> guests = new ArrayList<>();
     private Set<NodeName> invited = Set.of();
     private Map<NodeName, Share> offers = Map.of();
-    private final HomeTurns turns;
-    private final NextInLine line = new NextInLine();
+    private final HomeFairShare turns;
+    private final NextJobSelector line = new NextJobSelector();
     private final Map<NodeName, Long> placed = new HashMap<>();
     private long reports;
 
     private Node(String name) {
       id = new HostId(NodeName.of(name), 1);
       Books books = new Books(id.node(), BooksLimits.USUAL);
-      home = new HomeMachine(books, HomeMachineFixture.RULES, Rules.SAFE, now());
-      use = new UseTable(id);
-      turns = new HomeTurns(id.node(), keeping);
+      home = new HomeMachine(books, HomeMachineFixture.RULES, SafetyRules.SAFE, now());
+      use = new UsageTable(id);
+      turns = new HomeFairShare(id.node(), keeping);
       turn(new BooksCommand.Open(id, "store", false));
     }
 
@@ -136,7 +136,7 @@ class FairTurnsTest {
     }
 
     /** What this host offers to a home now. */
-    private Room room(Node to) {
+    private OfferedCapacity room(Node to) {
       NodeState state = NodeState.of(report(), 60 * SECOND);
       Share share = offers.getOrDefault(to.id.node(), Division.CLOSED.unclaimed());
       int slots = Math.min(share.slots(), SLOTS - guests.size());
@@ -145,7 +145,7 @@ class FairTurnsTest {
         int left = Math.min(kept.slots(), SLOTS - guests.size());
         kept = new KeptRoom(kept.job(), kept.waitedMillis(), free(), left, kept.startsInMillis());
       }
-      return new Room(state, slots, share.free().least(free()), 0, kept);
+      return new OfferedCapacity(state, slots, share.free().least(free()), 0, kept);
     }
 
     private void invite(List<LoadReport> reports) {
@@ -157,17 +157,17 @@ class FairTurnsTest {
           claims.add(new Claim(name, next, report.waiting(), placed.getOrDefault(name, 0L)));
         }
       }
-      FreeRoom free = new FreeRoom(SLOTS - guests.size(), free(), 0);
+      FreeCapacity free = new FreeCapacity(SLOTS - guests.size(), free(), 0);
       Division division = turns.divide(free, List::of, claims, use.all(), millis);
       List<NodeName> others =
           nodes.stream().filter(node -> node != this).map(node -> node.id.node()).toList();
-      offers = Invitees.choose(id.node(), division, others, invited, 4, random);
+      offers = OfferRecipients.choose(id.node(), division, others, invited, 4, random);
       invited = new HashSet<>(offers.keySet());
     }
   }
 
-  private Now now() {
-    return new Now(millis + 1_000_000_000, millis);
+  private ClockReading now() {
+    return new ClockReading(millis + 1_000_000_000, millis);
   }
 
   private Node node(NodeName name) {
@@ -210,7 +210,7 @@ class FairTurnsTest {
 
   private void place(Node home) {
     NodeName name = home.id.node();
-    List<Room> rooms = nodes.stream().map(host -> host.room(home)).toList();
+    List<OfferedCapacity> rooms = nodes.stream().map(host -> host.room(home)).toList();
     Placement.Matches matches =
         Placement.match(
             POLICY, name, home.heads(), rooms, 64, random, home.wishes, Map.of(), (_, _) -> false);
@@ -218,7 +218,7 @@ class FairTurnsTest {
     BooksReply.Placed placed =
         (BooksReply.Placed) home.turn(new BooksCommand.Place(matches.assignments()));
     placed.taken().forEach(assignment -> begin(home, assignment));
-    RoomWishes.Wish wish = home.wishes.next(name, matches.blocked(), rooms).orElse(null);
+    ReservationRequests.Wish wish = home.wishes.next(name, matches.blocked(), rooms).orElse(null);
     if (home.wishedAt != null && (wish == null || !wish.host().equals(home.wishedAt))) {
       node(home.wishedAt).keeping.wish(name, null, millis);
     }

@@ -1,8 +1,8 @@
 package dev.mosey.policy.home;
 
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
@@ -27,7 +27,7 @@ final class HomeMachineFixture {
   static final LeaseRules RULES = new LeaseRules(0.01, 0);
 
   final List<BooksEvent> journal = new ArrayList<>();
-  final List<Effect> effects = new ArrayList<>();
+  final List<HomeEffect> effects = new ArrayList<>();
   HomeMachine machine;
   long millis = 1_000_000;
   private long session = 1;
@@ -46,19 +46,19 @@ final class HomeMachineFixture {
   HomeMachineFixture(BooksLimits limits, LeaseRules rules) {
     this.limits = limits;
     this.rules = rules;
-    machine = new HomeMachine(new Books(HomeSamples.HOME, limits), rules, Rules.SAFE, now());
+    machine = new HomeMachine(new Books(HomeSamples.HOME, limits), rules, SafetyRules.SAFE, now());
     open();
   }
 
-  Now now() {
-    return new Now(millis + 1_000_000_000, millis);
+  ClockReading now() {
+    return new ClockReading(millis + 1_000_000_000, millis);
   }
 
   /** Loses all that is not journalled, and opens again. */
   void restart() {
     Books books = new Books(HomeSamples.HOME, limits);
     journal.forEach(books::apply);
-    machine = new HomeMachine(books, rules, Rules.SAFE, now());
+    machine = new HomeMachine(books, rules, SafetyRules.SAFE, now());
     open();
   }
 
@@ -68,7 +68,7 @@ final class HomeMachineFixture {
     journal.addAll(backup);
     Books books = new Books(HomeSamples.HOME, limits);
     journal.forEach(books::apply);
-    machine = new HomeMachine(books, RULES, Rules.SAFE, now());
+    machine = new HomeMachine(books, RULES, SafetyRules.SAFE, now());
     session++;
     openFromBackup();
   }
@@ -84,7 +84,7 @@ final class HomeMachineFixture {
 
   BooksReply run(BooksCommand command) {
     effects.clear();
-    Turn turn = machine.turn(List.of(command), now());
+    BatchResult turn = machine.turn(List.of(command), now());
     journal.addAll(turn.events());
     effects.addAll(turn.effects());
     return turn.replies().get(0);
@@ -132,8 +132,9 @@ final class HomeMachineFixture {
   /** All orders of the last command to this node. */
   List<Order> orders(HostId host) {
     List<Order> orders = new ArrayList<>();
-    for (Effect effect : effects) {
-      if (effect instanceof Effect.SendOrders(NodeName to, Orders sent) && sent.to().equals(host)) {
+    for (HomeEffect effect : effects) {
+      if (effect instanceof HomeEffect.SendOrders(NodeName to, Orders sent)
+          && sent.to().equals(host)) {
         orders.addAll(sent.orders());
       }
     }

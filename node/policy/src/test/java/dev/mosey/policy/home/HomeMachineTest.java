@@ -115,7 +115,7 @@ class HomeMachineTest {
             BooksEvent.Requeued.class,
             event -> assertThat(event.proof()).isEqualTo(Proof.LEASE_LAPSED));
     // Else it could be sent there once more, before the cluster knows that nobody is there.
-    assertThat(home.effects).contains(new Effect.QueueChanged(Set.of(BETA.node())));
+    assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
   @Test
@@ -126,7 +126,7 @@ class HomeMachineTest {
     home.millis += 2 * HomeMachineFixture.LEASE;
     home.run(new BooksCommand.Tick());
     assertThat(state(number)).isEqualTo(State.LOST);
-    assertThat(home.effects).contains(new Effect.QueueChanged(Set.of(BETA.node())));
+    assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
   @Test
@@ -314,7 +314,7 @@ class HomeMachineTest {
     home.report(GAMMA, guest(number, 2, running()));
     home.report(BETA, guest(number, 1, left(image)));
     assertThat(home.orders(BETA)).isEmpty();
-    assertThat(home.effects).contains(new Effect.FetchImage(id(number), 1, image));
+    assertThat(home.effects).contains(new HomeEffect.FetchImage(id(number), 1, image));
 
     home.run(new BooksCommand.ImageKept(id(number), 1, HomeSamples.image(1, HOME)));
     home.report(BETA, guest(number, 1, left(image)));

@@ -49,7 +49,7 @@ class LostInputsPolicyTest {
     home.run(new BooksCommand.InputLost(number, INPUTS[kind]));
   }
 
-  private RecordedEnd ending(int task) {
+  private RecordedExit ending(int task) {
     return home.machine.books().job(number).ending(task - 1);
   }
 
@@ -58,8 +58,8 @@ class LostInputsPolicyTest {
     home.place(number, BETA, 0, 1);
     home.report(BETA, guest(1, REFUSED), guest(2, REFUSED));
     List<Blob> ofHosts = List.of(INPUTS).subList(1, 6);
-    assertThat(home.effects.stream().filter(Effect.CheckInputs.class::isInstance))
-        .containsExactly(new Effect.CheckInputs(number, ofHosts));
+    assertThat(home.effects.stream().filter(HomeEffect.CheckInputs.class::isInstance))
+        .containsExactly(new HomeEffect.CheckInputs(number, ofHosts));
     assertThat(ending(1)).as("it may be sound").isNull();
   }
 
@@ -91,7 +91,7 @@ class LostInputsPolicyTest {
     assertThat(ending(3)).isNotNull();
     home.report(BETA, guest(1, HomeMachineFixture.running()), guest(2, REFUSED));
     assertThat(ending(2).outcome()).isEqualTo(Outcome.FAILED);
-    assertThat(home.effects).noneMatch(Effect.CheckInputs.class::isInstance);
+    assertThat(home.effects).noneMatch(HomeEffect.CheckInputs.class::isInstance);
     home.report(BETA, guest(1, HomeMachineFixture.ended(0)));
     assertThat(ending(1).outcome()).isEqualTo(Outcome.DONE);
   }

@@ -70,7 +70,7 @@ class PoisonTest {
     assertThat(state(number)).isEqualTo(State.HELD);
     Reason died = PendingReasons.hostsDied(List.of(GAMMA.node(), BETA.node()));
     assertThat(home.element(number, 0).holdReason()).isEqualTo(died);
-    WhyWaiting why = home.machine.view().why(job(number), 0, Map.of(), home.now());
+    PendingReason why = home.machine.view().why(job(number), 0, Map.of(), home.now());
     assertThat(why.reason()).isEqualTo(died);
     assertThat(home.machine.view().heads(10, Map.of(), home.now())).isEmpty();
     home.place(number, DELTA, 0);

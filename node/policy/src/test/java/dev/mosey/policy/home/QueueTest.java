@@ -34,7 +34,7 @@ class QueueTest {
     return home.machine.view().heads(1, Map.of(), home.now()).get(0);
   }
 
-  private WhyWaiting why(long job, int position) {
+  private PendingReason why(long job, int position) {
     return home.machine.view().why(home.machine.books().job(job), position, Map.of(), home.now());
   }
 
@@ -83,7 +83,7 @@ class QueueTest {
     assertThat(home.place(job, BETA, 0)).isEqualTo(new BooksReply.Placed(List.of()));
     home.millis += 10;
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).contains(new Effect.QueueChanged());
+    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
     assertThat(order(Map.of())).containsExactly(job);
   }
 
@@ -134,7 +134,7 @@ class QueueTest {
     home.millis += BooksLimits.USUAL.retry().elsewhereMillis();
     home.run(new BooksCommand.Tick());
     assertThat(head().avoid()).isEmpty();
-    assertThat(home.effects).contains(new Effect.QueueChanged());
+    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
   }
 
   @Test
@@ -142,7 +142,8 @@ class QueueTest {
     home.submit(HomeSamples.job().spec());
     long second = home.submit(HomeSamples.job().spec());
     assertThat(why(second, 0))
-        .isEqualTo(new WhyWaiting(PendingReasons.queued(1, Map.of()), 0, 0, 0, 1, Map.of(), null));
+        .isEqualTo(
+            new PendingReason(PendingReasons.queued(1, Map.of()), 0, 0, 0, 1, Map.of(), null));
   }
 
   @Test

@@ -7,7 +7,7 @@ import static dev.mosey.policy.home.HomeMachineFixture.running;
 import static dev.mosey.policy.home.HomeSamples.BETA;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report;
@@ -34,7 +34,7 @@ class RenewWhileWritingTest {
   private List<Order> answer(Report.Guest... guests) {
     Report report = new Report(BETA, ++seq, null, List.of(guests));
     return home.machine.renew(report, home.now()).stream()
-        .flatMap(effect -> ((Effect.SendOrders) effect).orders().orders().stream())
+        .flatMap(effect -> ((HomeEffect.SendOrders) effect).orders().orders().stream())
         .toList();
   }
 
@@ -100,7 +100,7 @@ class RenewWhileWritingTest {
   void noHostIsToldOfAnOpeningThatIsNotWritten() {
     Books books = new Books(HomeSamples.HOME, BooksLimits.USUAL);
     home.journal.forEach(books::apply);
-    home.machine = new HomeMachine(books, HomeMachineFixture.RULES, Rules.SAFE, home.now());
+    home.machine = new HomeMachine(books, HomeMachineFixture.RULES, SafetyRules.SAFE, home.now());
     assertThat(answer(guest(number, 1, running()))).isEmpty();
     assertThat(writes(new BooksCommand.Open(home.machine.books().openedBy(), "store", false)))
         .isNotEmpty();

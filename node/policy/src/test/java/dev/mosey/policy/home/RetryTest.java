@@ -46,7 +46,7 @@ class RetryTest {
     home.report(host, guest(number, element.incarnation(), ended(3)));
   }
 
-  private WhyWaiting why(long number) {
+  private PendingReason why(long number) {
     Job job = home.machine.books().job(number);
     return home.machine.view().why(job, 0, Map.of(), home.now());
   }
@@ -56,7 +56,7 @@ class RetryTest {
     long number = home.submit(HomeSamples.job().retries(1).spec());
     failsAt(BETA, number);
     assertThat(head()).isNull();
-    WhyWaiting why = why(number);
+    PendingReason why = why(number);
     assertThat(why.reason())
         .isEqualTo(
             PendingReasons.retryDelay(
@@ -66,7 +66,7 @@ class RetryTest {
     assertThat(home.element(number, 0).isPlaced()).isFalse();
     home.millis += RULES.pauseMillis();
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).contains(new Effect.QueueChanged());
+    assertThat(home.effects).contains(new HomeEffect.QueueChanged());
     assertThat(head().id().number()).isEqualTo(number);
     home.place(number, GAMMA, 0);
     assertThat(home.element(number, 0).isPlaced()).isTrue();
@@ -150,7 +150,7 @@ class RetryTest {
     home.millis += RULES.elsewhereMillis();
     assertThat(head().shun()).as("then any node is better than none").isEmpty();
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).as("the scheduler is told").contains(new Effect.QueueChanged());
+    assertThat(home.effects).as("the scheduler is told").contains(new HomeEffect.QueueChanged());
   }
 
   @Test
@@ -222,7 +222,7 @@ class RetryTest {
     home.millis += RULES.pauseMillis();
     assertThat(head().shun()).containsExactly(BETA.node());
     starvesAt(GAMMA, number);
-    RecordedEnd ending = home.machine.books().job(number).ending(0);
+    RecordedExit ending = home.machine.books().job(number).ending(0);
     assertThat(ending.outcome()).isEqualTo(Outcome.FAILED);
     assertThat(ending.exit().why()).isEqualTo("out of memory");
   }
@@ -235,7 +235,7 @@ class RetryTest {
     home.run(new BooksCommand.ImageKept(HomeMachineFixture.id(number), 1, image));
     endsAt(BETA, number, Exit.code(0).because(Exit.NOT_SAVED));
     assertThat(home.element(number, 0).image()).isEqualTo(image);
-    for (int i = 0; i < ReportReader.UNSAVED_MAX; i++) {
+    for (int i = 0; i < ReportReconciler.UNSAVED_MAX; i++) {
       home.millis += RULES.pauseMaxMillis() + RULES.elsewhereMillis();
       assertThat(head()).isNotNull();
       endsAt(GAMMA, number, Exit.code(0).because(Exit.NOT_SAVED));

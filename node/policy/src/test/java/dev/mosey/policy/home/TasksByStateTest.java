@@ -20,7 +20,7 @@ class TasksByStateTest {
 
   private Map<State, List<Run>> tasks(long number) {
     Job job = home.machine.books().job(number);
-    Map<State, TaskRuns> tasks = home.machine.view().tasks(job, home.now());
+    Map<State, TaskRangeSet> tasks = home.machine.view().tasks(job, home.now());
     // What is counted elsewhere is what is listed here.
     Map<State, Integer> sizes =
         tasks.entrySet().stream()

@@ -46,7 +46,7 @@ class UserLimitsTest {
         .toList();
   }
 
-  private static WhyWaiting why(HomeMachineFixture home, long job) {
+  private static PendingReason why(HomeMachineFixture home, long job) {
     return home.machine.view().why(home.machine.books().job(job), 0, Map.of(), home.now());
   }
 

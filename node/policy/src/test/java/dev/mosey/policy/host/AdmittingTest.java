@@ -18,7 +18,7 @@ class AdmittingTest {
     "DRAINING, false, false",
     "ISOLATED, true, false"
   })
-  void aHostsModeSaysWhoseProcessesItLetsIn(GuestsInput.Mode mode, boolean own, boolean others) {
+  void aHostsModeSaysWhoseProcessesItLetsIn(HostInput.Mode mode, boolean own, boolean others) {
     GuestTable table = new GuestTable(new HostId(HERE, 1), null, null);
     table.mode = mode;
     assertThat(table.admits(HERE)).isEqualTo(own);

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
@@ -39,30 +39,30 @@ class BeginsAgainTest {
   private static final GuestState RUNS = new GuestState.Running(7, null);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private final List<GuestsEffect> effects = new ArrayList<>();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final List<HostEffect> effects = new ArrayList<>();
   private long orders;
   private long millis = 1_000_000;
 
-  private void handle(GuestsInput input) {
+  private void handle(HostInput input) {
     effects.clear();
-    effects.addAll(guests.handle(input, new Now(1_000_000_000 + millis, millis)));
+    effects.addAll(guests.handle(input, new ClockReading(1_000_000_000 + millis, millis)));
   }
 
   private void order(Order order) {
     BooksId books = new BooksId(HOME, "store", 1, 1);
     JobSpec spec = HomeSamples.job().move(MoveMode.RESTART).spec();
     handle(
-        new GuestsInput.OrdersIn(
+        new HostInput.OrdersIn(
             new Orders(books, ++orders, BETA, 1, List.of(order), Map.of(1L, spec))));
   }
 
   private void taken(HostId target) {
-    handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, target, null)));
+    handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, target, null)));
   }
 
   private void ends(Exit exit) {
-    handle(new GuestsInput.BodyEnded(ID, 1, exit, OutputEnds.NONE, 10, true));
+    handle(new HostInput.BodyEnded(ID, 1, exit, OutputEnds.NONE, 10, true));
   }
 
   private GuestState reported() {
@@ -71,24 +71,22 @@ class BeginsAgainTest {
 
   @BeforeEach
   void standsStillForItsMove() {
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     order(new Order.Start(ID, 1, null, 0, LEASE, null));
-    handle(new GuestsInput.BodyStarted(ID, 1, 7));
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
-    handle(new GuestsInput.BodyPaused(ID, 1, null, OutputEnds.NONE, 9));
+    handle(new HostInput.BodyStarted(ID, 1, 7));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.BodyPaused(ID, 1, null, OutputEnds.NONE, 9));
   }
 
   @Test
   void itsHomeIsAskedWhenItsBodyIsGone() {
     taken(GAMMA);
-    assertThat(effects).anyMatch(GuestsEffect.KillBody.class::isInstance);
+    assertThat(effects).anyMatch(HostEffect.KillBody.class::isInstance);
     assertThat(reported()).isEqualTo(RUNS);
     ends(Exit.signal(9));
-    assertThat(effects).contains(new GuestsEffect.ReportSoon(HOME));
+    assertThat(effects).contains(new HostEffect.ReportSoon(HOME));
     assertThat(reported())
         .isEqualTo(new GuestState.AsksToMove(1, GAMMA, null, OutputEnds.NONE, "hand", 0, 9));
   }
@@ -108,13 +106,13 @@ class BeginsAgainTest {
     taken(GAMMA);
     ends(Exit.code(3).because("moves to gamma"));
     assertThat(reported()).isEqualTo(new GuestState.Ended(Exit.code(3), OutputEnds.NONE, 7, 10));
-    assertThat(effects).contains(new GuestsEffect.Send(GAMMA.node(), new OfferWithdrawn(ID, 1, 1)));
+    assertThat(effects).contains(new HostEffect.Send(GAMMA.node(), new OfferWithdrawn(ID, 1, 1)));
   }
 
   @Test
   void aTargetThatWasRestartedHasNotTakenItAndItRunsOn() {
     taken(new HostId(GAMMA.node(), 2));
-    assertThat(effects).contains(new GuestsEffect.ResumeBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));
     assertThat(guests.guest(ID, 1).phase()).isEqualTo(Phase.RUNNING);
   }
 
@@ -122,11 +120,11 @@ class BeginsAgainTest {
   void whatCannotBeKilledIsWaitedForAsLongAsItsLease() {
     taken(GAMMA);
     millis += LEASE;
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(guests.guest(ID, 1).phase()).isEqualTo(Phase.LEFT);
     assertThat(reported()).isEqualTo(RUNS);
     millis += 1_000;
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(reported()).isInstanceOf(GuestState.Left.class);
   }
 

@@ -6,8 +6,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -34,8 +34,8 @@ class CarryingTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private List<GuestsEffect> effects = List.of();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private List<HostEffect> effects = List.of();
   private long millis = 1_000_000;
   private long orders;
 
@@ -43,26 +43,26 @@ class CarryingTest {
     return millis + 1_000_000_000;
   }
 
-  private void handle(GuestsInput input) {
-    effects = guests.handle(input, new Now(epochMillis(), millis));
+  private void handle(HostInput input) {
+    effects = guests.handle(input, new ClockReading(epochMillis(), millis));
   }
 
   private void order(Order order) {
     BooksId books = new BooksId(HOME, "store", 1, 1);
     JobSpec spec = HomeSamples.job().move(MoveMode.LIVE).spec();
     handle(
-        new GuestsInput.OrdersIn(
+        new HostInput.OrdersIn(
             new Orders(books, ++orders, BETA, 1, List.of(order), Map.of(1L, spec))));
   }
 
-  private boolean has(Class<? extends GuestsEffect> type) {
+  private boolean has(Class<? extends HostEffect> type) {
     return effects.stream().anyMatch(type::isInstance);
   }
 
   private <T extends WireMessage> T sent(Class<T> type) {
     return effects.stream()
-        .filter(GuestsEffect.Send.class::isInstance)
-        .map(effect -> ((GuestsEffect.Send) effect).message())
+        .filter(HostEffect.Send.class::isInstance)
+        .map(effect -> ((HostEffect.Send) effect).message())
         .filter(type::isInstance)
         .map(type::cast)
         .findFirst()
@@ -79,40 +79,38 @@ class CarryingTest {
   }
 
   private void isToMove() {
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
   }
 
   private void taken() {
-    handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
   }
 
   @BeforeEach
   void runs() {
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     order(new Order.Start(ID, 1, null, 0, 10_000, null));
-    handle(new GuestsInput.BodyStarted(ID, 1, epochMillis()));
+    handle(new HostInput.BodyStarted(ID, 1, epochMillis()));
   }
 
   @Test
   void theTargetHearsWhatWasPackedLast() {
     Image recent = packed(1, epochMillis());
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, recent));
+    handle(new HostInput.BodyCheckpointed(ID, 1, recent));
     isToMove();
     assertThat(sent(Offer.class).base()).isEqualTo(recent.blob());
-    assertThat(has(GuestsEffect.SaveBody.class)).isFalse();
+    assertThat(has(HostEffect.SaveBody.class)).isFalse();
   }
 
   @Test
   void whatWasPackedLongAgoIsPackedAnewBeforeItIsOffered() {
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, packed(1, 1)));
+    handle(new HostInput.BodyCheckpointed(ID, 1, packed(1, 1)));
     isToMove();
-    assertThat(has(GuestsEffect.SaveBody.class)).isTrue();
+    assertThat(has(HostEffect.SaveBody.class)).isTrue();
     assertThat(sent(Offer.class)).isNull();
     Image fresh = packed(2, epochMillis());
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, fresh));
+    handle(new HostInput.BodyCheckpointed(ID, 1, fresh));
     assertThat(sent(Offer.class).base()).isEqualTo(fresh.blob());
   }
 
@@ -121,21 +119,21 @@ class CarryingTest {
     Image last = packed(1, epochMillis());
     String format = Image.building(last.format(), 1);
     handle(
-        new GuestsInput.BodyCheckpointed(
+        new HostInput.BodyCheckpointed(
             ID, 1, new Image(last.blob(), format, last.at(), 0, 0, last.takenAtMillis())));
     isToMove();
-    assertThat(has(GuestsEffect.SaveBody.class)).isTrue();
+    assertThat(has(HostEffect.SaveBody.class)).isTrue();
   }
 
   @Test
   void whoDoesNotPackItselfIsOfferedAllTheSame() {
     millis += GuestsSettings.USUAL.reportMillis();
     isToMove();
-    assertThat(has(GuestsEffect.SaveBody.class)).isTrue();
-    handle(new GuestsInput.Tick());
+    assertThat(has(HostEffect.SaveBody.class)).isTrue();
+    handle(new HostInput.Tick());
     assertThat(sent(Offer.class)).as("it may be about to come").isNull();
     millis += GuestsSettings.USUAL.offerMillis();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(sent(Offer.class).base()).isNull();
   }
 
@@ -143,23 +141,23 @@ class CarryingTest {
   void whoCannotPackItselfNowIsOfferedAtOnceAndAgain() {
     isToMove();
     assertThat(sent(Offer.class)).isNull();
-    handle(new GuestsInput.BodyPauseFailed(ID, 1, "its home takes no output now"));
+    handle(new HostInput.BodyPauseFailed(ID, 1, "its home takes no output now"));
     assertThat(sent(Offer.class).base()).isNull();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(sent(Offer.class)).as("the message may be lost").isNotNull();
   }
 
   @Test
   void theTargetTakesTheImageWhileItIsMadeDurableAndTheHomeIsAskedOnlyAfterThat() {
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, packed(1, epochMillis())));
+    handle(new HostInput.BodyCheckpointed(ID, 1, packed(1, epochMillis())));
     isToMove();
-    handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
     Image image = packed(2, epochMillis());
-    handle(new GuestsInput.BodyPacked(ID, 1, image));
+    handle(new HostInput.BodyPacked(ID, 1, image));
     assertThat(sent(TakeImage.class).image()).isEqualTo(image);
     taken();
     assertThat(state()).isInstanceOf(GuestState.Running.class);
-    handle(new GuestsInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
+    handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
     assertThat(sent(TakeImage.class).image()).as("asked again").isEqualTo(image);
     assertThat(state()).isInstanceOf(GuestState.Running.class);
     taken();

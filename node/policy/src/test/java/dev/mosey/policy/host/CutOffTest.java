@@ -5,8 +5,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
@@ -30,36 +30,33 @@ class CutOffTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
   private long millis = 1_000_000;
 
-  private void handle(GuestsInput input) {
-    guests.handle(input, new Now(millis + 1_000_000_000, millis));
+  private void handle(HostInput input) {
+    guests.handle(input, new ClockReading(millis + 1_000_000_000, millis));
   }
 
   @BeforeEach
   void runs() {
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     BooksId books = new BooksId(HOME, "store", 1, 1);
     JobSpec spec = HomeSamples.job().move(MoveMode.NEVER).spec();
     Order.Start start = new Order.Start(ID, 1, null, 0, LEASE, null);
-    handle(
-        new GuestsInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
-    handle(new GuestsInput.BodyStarted(ID, 1, millis));
+    handle(new HostInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
+    handle(new HostInput.BodyStarted(ID, 1, millis));
   }
 
   private void ticksFor(long length) {
     for (long end = millis + length; millis < end; millis += TICK) {
-      handle(new GuestsInput.Tick());
+      handle(new HostInput.Tick());
     }
   }
 
   /** What its home hears once its body is gone. */
   private GuestState.Left left() {
-    handle(new GuestsInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, millis, true));
+    handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, millis, true));
     return (GuestState.Left) guests.reported(HOME).getFirst().state();
   }
 
@@ -73,7 +70,7 @@ class CutOffTest {
   void aLeaseThatLapsesWhileTheHostStandsStillWasNot() {
     ticksFor(LEASE / 2);
     millis += 2 * LEASE;
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(left().cutOff()).isFalse();
   }
 
@@ -81,7 +78,7 @@ class CutOffTest {
   void norIsItWhenTheKeepersWordComesFirstAfterTheStandstill() {
     ticksFor(LEASE / 2);
     millis += 2 * LEASE;
-    handle(new GuestsInput.BodyLost(ID, 1, InterruptionReasons.LEASE_NOT_RENEWED, OutputEnds.NONE));
+    handle(new HostInput.BodyLost(ID, 1, InterruptionReasons.LEASE_NOT_RENEWED, OutputEnds.NONE));
     assertThat(left().cutOff()).isFalse();
   }
 
@@ -96,7 +93,7 @@ class CutOffTest {
   void whoLeavesForAnotherReasonWasNotCutOff() {
     ticksFor(LEASE / 2);
     handle(
-        new GuestsInput.BodyLost(
+        new HostInput.BodyLost(
             ID, 1, InterruptionReasons.processLost("the keeper died"), OutputEnds.NONE));
     assertThat(left().cutOff()).isFalse();
   }

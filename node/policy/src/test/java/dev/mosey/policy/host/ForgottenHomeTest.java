@@ -5,8 +5,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
@@ -28,18 +28,18 @@ class ForgottenHomeTest {
   private HostMachine guests = host(List.of());
   private long seq;
   private long reports;
-  private List<GuestsEffect> effects;
+  private List<HostEffect> effects;
 
   private static HostMachine host(Collection<BooksId> remembered) {
     HostMachine host =
-        new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), remembered);
+        new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), remembered);
     Capacity capacity = new Capacity(Resources.of(9, 0), 9);
-    host.handle(new GuestsInput.CapacityChanged(capacity, GuestsInput.Mode.OPEN), now());
+    host.handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), now());
     return host;
   }
 
-  private static Now now() {
-    return new Now(1_000_000_000, 1_000_000);
+  private static ClockReading now() {
+    return new ClockReading(1_000_000_000, 1_000_000);
   }
 
   /** Whether a start is obeyed. */
@@ -52,12 +52,12 @@ class ForgottenHomeTest {
     Order start = new Order.Start(id, 1, null, 0, 10_000, null);
     Map<Long, JobSpec> specs = Map.of(number, HomeSamples.job().spec());
     Orders orders = new Orders(books, ++seq, BETA, reports, List.of(start), specs);
-    effects = guests.handle(new GuestsInput.OrdersIn(orders), now());
+    effects = guests.handle(new HostInput.OrdersIn(orders), now());
     return guests.guest(id, 1) != null;
   }
 
-  private List<GuestsEffect> forget() {
-    return guests.handle(new GuestsInput.HomeForgotten(HOME), now());
+  private List<HostEffect> forget() {
+    return guests.handle(new HostInput.HomeForgotten(HOME), now());
   }
 
   @Test
@@ -72,19 +72,19 @@ class ForgottenHomeTest {
   /** Both count from 1: what the lost home had run would pass for the new one's job. */
   @Test
   void areObeyedWhenNothingOfTheLostOnesRunsHereAnyMore() {
-    guests.handle(new GuestsInput.ReportDue(HOME), now());
+    guests.handle(new HostInput.ReportDue(HOME), now());
     reports = 1;
     assertThat(starts(LOST, 1)).isTrue();
     ProcessId id = new ProcessId(HOME, 1, ProcessId.SINGLE);
     forget();
     starts(NEW, 1);
-    assertThat(effects).hasAtLeastOneElementOfType(GuestsEffect.KillBody.class);
-    assertThat(effects).doesNotHaveAnyElementsOfTypes(GuestsEffect.StartBody.class);
+    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.KillBody.class);
+    assertThat(effects).doesNotHaveAnyElementsOfTypes(HostEffect.StartBody.class);
     guests.handle(
-        new GuestsInput.BodyLost(id, 1, InterruptionReasons.processLost("killed"), OutputEnds.NONE),
+        new HostInput.BodyLost(id, 1, InterruptionReasons.processLost("killed"), OutputEnds.NONE),
         now());
     assertThat(starts(NEW, 1)).isTrue();
-    assertThat(effects).hasAtLeastOneElementOfType(GuestsEffect.StartBody.class);
+    assertThat(effects).hasAtLeastOneElementOfType(HostEffect.StartBody.class);
   }
 
   @Test
@@ -92,8 +92,8 @@ class ForgottenHomeTest {
     obeys(LOST);
     List<BooksId> remembered =
         forget().stream()
-            .filter(GuestsEffect.RememberBooks.class::isInstance)
-            .map(effect -> ((GuestsEffect.RememberBooks) effect).books())
+            .filter(HostEffect.RememberBooks.class::isInstance)
+            .map(effect -> ((HostEffect.RememberBooks) effect).books())
             .toList();
     guests = host(remembered);
     assertThat(remembered).hasSize(1);

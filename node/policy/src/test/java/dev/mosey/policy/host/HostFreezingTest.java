@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
@@ -34,39 +34,37 @@ class HostFreezingTest {
   private static final Image IMAGE = HomeSamples.image(1, BETA.node());
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private final List<GuestsEffect> effects = new ArrayList<>();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final List<HostEffect> effects = new ArrayList<>();
   private JobSpec spec;
   private long orders;
 
-  private void handle(GuestsInput input) {
+  private void handle(HostInput input) {
     effects.clear();
-    effects.addAll(guests.handle(input, new Now(1_001_000_000, 1_000_000)));
+    effects.addAll(guests.handle(input, new ClockReading(1_001_000_000, 1_000_000)));
   }
 
   private void order(Order order) {
     BooksId books = new BooksId(HOME, "store", 1, 1);
     handle(
-        new GuestsInput.OrdersIn(
+        new HostInput.OrdersIn(
             new Orders(books, ++orders, BETA, 1, List.of(order), Map.of(1L, spec, 2L, spec))));
   }
 
   private void runs(MoveMode move) {
     spec = HomeSamples.job().move(move).spec();
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     order(new Order.Start(ID, 1, null, 0, 0, null));
-    handle(new GuestsInput.BodyStarted(ID, 1, 7));
+    handle(new HostInput.BodyStarted(ID, 1, 7));
   }
 
   private void isGone() {
-    handle(new GuestsInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 10, true));
+    handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 10, true));
   }
 
   private void paused(Image image) {
-    handle(new GuestsInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 9));
+    handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 9));
   }
 
   private GuestState reported() {
@@ -81,12 +79,12 @@ class HostFreezingTest {
   void whatCanBePackedLeavesWithItsImageAndTakesNoRoom() {
     runs(MoveMode.CHECKPOINT);
     order(new Order.Freeze(ID, 1, true));
-    assertThat(effects).contains(new GuestsEffect.PauseBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.PauseBody(ID, 1));
     order(new Order.Freeze(ID, 1, true));
-    assertThat(effects).as("asked once").doesNotContain(new GuestsEffect.PauseBody(ID, 1));
+    assertThat(effects).as("asked once").doesNotContain(new HostEffect.PauseBody(ID, 1));
     paused(IMAGE);
     assertThat(guests.freeSlots()).isEqualTo(2);
-    assertThat(effects).anyMatch(GuestsEffect.SpoolPut.class::isInstance);
+    assertThat(effects).anyMatch(HostEffect.SpoolPut.class::isInstance);
     isGone();
     assertThat(reported())
         .isEqualTo(new GuestState.Left(IMAGE, OutputEnds.NONE, "frozen", false, FrozenBy.HAND));
@@ -101,9 +99,9 @@ class HostFreezingTest {
     assertThat(reported()).isEqualTo(new GuestState.Running(7, null, true));
     assertThat(guests.freeSlots()).as("it keeps its slot").isEqualTo(1);
     order(new Order.Signal(ID, 1, 18, "wake up"));
-    assertThat(effects).noneMatch(GuestsEffect.SignalBody.class::isInstance);
+    assertThat(effects).noneMatch(HostEffect.SignalBody.class::isInstance);
     order(new Order.Freeze(ID, 1, false));
-    assertThat(effects).contains(new GuestsEffect.ResumeBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));
     assertThat(reported()).isEqualTo(new GuestState.Running(7, null));
   }
 
@@ -112,7 +110,7 @@ class HostFreezingTest {
     runs(MoveMode.NEVER);
     order(new Order.Freeze(ID, 1, true));
     paused(null);
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(guests.carried().guests())
         .singleElement()
@@ -125,19 +123,19 @@ class HostFreezingTest {
     order(new Order.Freeze(ID, 1, true));
     order(new Order.Freeze(ID, 1, false));
     paused(IMAGE);
-    assertThat(effects).contains(new GuestsEffect.ResumeBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));
     assertThat(phase()).isEqualTo(Phase.RUNNING);
   }
 
   @Test
   void aMoveGivesWayAndItsTargetIsTold() {
     runs(MoveMode.CHECKPOINT);
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     order(new Order.Freeze(ID, 1, true));
     assertThat(effects)
         .anyMatch(
             effect ->
-                effect instanceof GuestsEffect.MoveOver over
+                effect instanceof HostEffect.MoveOver over
                     && over.failed().equals("the task is being frozen"));
     paused(IMAGE);
     assertThat(phase()).isEqualTo(Phase.LEFT);
@@ -147,23 +145,23 @@ class HostFreezingTest {
   void whoComesToNoSafePointRunsOnAndIsAskedAgain() {
     runs(MoveMode.CHECKPOINT);
     order(new Order.Freeze(ID, 1, true));
-    handle(new GuestsInput.BodyPauseFailed(ID, 1, "not now"));
+    handle(new HostInput.BodyPauseFailed(ID, 1, "not now"));
     assertThat(phase()).isEqualTo(Phase.RUNNING);
     order(new Order.Freeze(ID, 1, true));
-    assertThat(effects).contains(new GuestsEffect.PauseBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.PauseBody(ID, 1));
   }
 
   @Test
   void itsHostFreezesOnlyWhatLosesNothing() {
     runs(MoveMode.NEVER);
-    handle(new GuestsInput.Freeze(ID, FrozenBy.LOAD));
+    handle(new HostInput.Freeze(ID, FrozenBy.LOAD));
     assertThat(effects).isEmpty();
   }
 
   @Test
   void itsHostSaysWhyItFroze() {
     runs(MoveMode.LIVE);
-    handle(new GuestsInput.Freeze(ID, FrozenBy.MEMORY));
+    handle(new HostInput.Freeze(ID, FrozenBy.MEMORY));
     paused(IMAGE);
     isGone();
     assertThat(reported())
@@ -181,19 +179,19 @@ class HostFreezingTest {
     runs(MoveMode.NEVER);
     order(new Order.Start(OTHER, 1, null, 0, 0, null));
     order(new Order.Signal(OTHER, 1, 9, "end it"));
-    assertThat(effects).noneMatch(GuestsEffect.SignalBody.class::isInstance);
-    handle(new GuestsInput.BodyStarted(OTHER, 1, 8));
+    assertThat(effects).noneMatch(HostEffect.SignalBody.class::isInstance);
+    handle(new HostInput.BodyStarted(OTHER, 1, 8));
     order(new Order.Signal(OTHER, 1, 9, "end it"));
-    assertThat(effects).contains(new GuestsEffect.SignalBody(OTHER, 1, 9));
+    assertThat(effects).contains(new HostEffect.SignalBody(OTHER, 1, 9));
     order(new Order.Signal(OTHER, 1, 9, "end it"));
-    assertThat(effects).as("once").noneMatch(GuestsEffect.SignalBody.class::isInstance);
+    assertThat(effects).as("once").noneMatch(HostEffect.SignalBody.class::isInstance);
   }
 
   @Test
   void aWishForACheckpointIsFollowedOnceAndItRunsOn() {
     runs(MoveMode.CHECKPOINT);
     order(new Order.Save(ID, 1, "r1"));
-    assertThat(effects).contains(new GuestsEffect.PauseBody(ID, 1));
+    assertThat(effects).contains(new HostEffect.PauseBody(ID, 1));
     paused(IMAGE);
     assertThat(reported()).isEqualTo(new GuestState.Running(7, IMAGE));
     order(new Order.Save(ID, 1, "r1"));

@@ -3,10 +3,10 @@ package dev.mosey.policy.host;
 import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.end.Verdict;
+import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -34,41 +34,38 @@ class HostHandOverTest {
   private static final HostId GAMMA = HomeSamples.GAMMA;
   private static final BooksId BOOKS = new BooksId(HOME, "store", 1, 1);
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
-  private static final Now NOW = new Now(1_000_000, 1_000_000);
+  private static final ClockReading NOW = new ClockReading(1_000_000, 1_000_000);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private final List<GuestsEffect> effects = new ArrayList<>();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final List<HostEffect> effects = new ArrayList<>();
 
-  private void handle(GuestsInput input) {
+  private void handle(HostInput input) {
     effects.clear();
     effects.addAll(guests.handle(input, NOW));
   }
 
   private void runs(JobSpec spec) {
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     long seq = report(effects).seq();
     Orders.Order start = new Orders.Order.Start(ID, 1, null, 0, 10_000, null, false);
     handle(
-        new GuestsInput.OrdersIn(
-            new Orders(BOOKS, 1, BETA, seq, List.of(start), Map.of(1L, spec))));
-    handle(new GuestsInput.BodyStarted(ID, 1, 5));
+        new HostInput.OrdersIn(new Orders(BOOKS, 1, BETA, seq, List.of(start), Map.of(1L, spec))));
+    handle(new HostInput.BodyStarted(ID, 1, 5));
   }
 
-  private static Report report(List<GuestsEffect> effects) {
+  private static Report report(List<HostEffect> effects) {
     return effects.stream()
-        .filter(GuestsEffect.Send.class::isInstance)
-        .map(effect -> ((GuestsEffect.Send) effect).message())
+        .filter(HostEffect.Send.class::isInstance)
+        .map(effect -> ((HostEffect.Send) effect).message())
         .filter(Report.class::isInstance)
         .map(Report.class::cast)
         .findFirst()
         .orElseThrow();
   }
 
-  private boolean has(Class<? extends GuestsEffect> type) {
+  private boolean has(Class<? extends HostEffect> type) {
     return effects.stream().anyMatch(type::isInstance);
   }
 
@@ -76,7 +73,7 @@ class HostHandOverTest {
     return new HostMachine(
         new HostId(before.self().node(), before.self().session() + 1),
         GuestsSettings.USUAL,
-        Rules.SAFE,
+        SafetyRules.SAFE,
         List.of(),
         List.of(BOOKS),
         before.carried());
@@ -85,11 +82,11 @@ class HostHandOverTest {
   @Test
   void whatRunsGoesOnUnderTheNextDaemonAndTheHomeIsToldOfWhichSession() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
-    assertThat(has(GuestsEffect.KillBody.class)).isFalse();
+    assertThat(has(HostEffect.KillBody.class)).isFalse();
     HostMachine next = successor(guests);
-    Report report = report(next.handle(new GuestsInput.Tick(), NOW));
+    Report report = report(next.handle(new HostInput.Tick(), NOW));
     assertThat(report.host().session()).isEqualTo(BETA.session() + 1);
     assertThat(report.continues()).isEqualTo(BETA.session());
     assertThat(report.guests())
@@ -101,10 +98,10 @@ class HostHandOverTest {
   @Test
   void whoIsHandedOnTwiceIsStillOfTheFirstSession() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     HostMachine second = successor(guests);
-    second.handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART), NOW);
-    Report report = report(successor(second).handle(new GuestsInput.Tick(), NOW));
+    second.handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART), NOW);
+    Report report = report(successor(second).handle(new HostInput.Tick(), NOW));
     assertThat(report.host().session()).isEqualTo(BETA.session() + 2);
     assertThat(report.continues()).isEqualTo(BETA.session());
   }
@@ -112,41 +109,39 @@ class HostHandOverTest {
   @Test
   void movesThatWereNotAskedForAreGivenUpAndNoneBegins() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     assertThat(effects)
         .singleElement()
         .isInstanceOfSatisfying(
-            GuestsEffect.MoveOver.class,
-            over -> assertThat(over.failed()).contains("is restarting"));
+            HostEffect.MoveOver.class, over -> assertThat(over.failed()).contains("is restarting"));
   }
 
   @Test
   void whoseHomeIsAskedToMoveItIsWaitedFor() {
     runs(HomeSamples.job().move(MoveMode.RESTART).spec());
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
-    handle(new GuestsInput.BodyPaused(ID, 1, null, OutputEnds.NONE, 7));
-    handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
-    handle(new GuestsInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.BodyPaused(ID, 1, null, OutputEnds.NONE, 7));
+    handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
     assertThat(guests.isReadyToHandOver()).as("the next daemon knows nothing of it").isFalse();
     Orders.Order moved = new Orders.Order.Moved(ID, 1, 1);
-    handle(new GuestsInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(moved), Map.of())));
+    handle(new HostInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(moved), Map.of())));
     assertThat(guests.isReadyToHandOver()).isTrue();
   }
 
   @Test
   void aProgramThatLivesWithItsDaemonIsPackedFirst() {
     runs(HomeSamples.job().kind(Kind.JAVA).spec());
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isFalse();
-    assertThat(has(GuestsEffect.PauseBody.class)).isTrue();
-    handle(
-        new GuestsInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
-    handle(new GuestsInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
+    assertThat(has(HostEffect.PauseBody.class)).isTrue();
+    handle(new HostInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
+    handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(guests.carried().guests()).isEmpty();
   }
@@ -155,8 +150,8 @@ class HostHandOverTest {
   void whatWasAskedToEndIsHandedOverAsWell() {
     runs(HomeSamples.job().spec());
     Orders.Order stop = new Orders.Order.Stop(ID, 1, 1_000, "cancelled");
-    handle(new GuestsInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(stop), Map.of())));
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(stop), Map.of())));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     assertThat(guests.isReadyToHandOver()).isTrue();
     assertThat(guests.carried().guests())
         .singleElement()
@@ -166,13 +161,12 @@ class HostHandOverTest {
   @Test
   void whatEndsUnderTheNextDaemonNamesTheFilesThatItLeavesAndNoCheckpoint() {
     runs(HomeSamples.job().spec());
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, HomeSamples.image(1, BETA.node())));
-    handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    handle(new HostInput.BodyCheckpointed(ID, 1, HomeSamples.image(1, BETA.node())));
+    handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     HostMachine next = successor(guests);
     Image files = HomeSamples.image(2, BETA.node());
-    next.handle(
-        new GuestsInput.BodyEnded(ID, 1, Exit.code(0), OutputEnds.NONE, 9, true, files), NOW);
-    assertThat(report(next.handle(new GuestsInput.ReportDue(HOME), NOW)).guests())
+    next.handle(new HostInput.BodyEnded(ID, 1, Exit.code(0), OutputEnds.NONE, 9, true, files), NOW);
+    assertThat(report(next.handle(new HostInput.ReportDue(HOME), NOW)).guests())
         .singleElement()
         .extracting(Report.Guest::state)
         .isEqualTo(new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 5, 9, files));
@@ -180,21 +174,21 @@ class HostHandOverTest {
 
   private GuestState endsWhileItsHostIsShutDown(MoveMode move, Exit exit) {
     runs(HomeSamples.job().move(move).spec());
-    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
-    handle(new GuestsInput.BodyEnded(ID, 1, exit, OutputEnds.NONE, 9, true));
+    handle(new HostInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
+    handle(new HostInput.BodyEnded(ID, 1, exit, OutputEnds.NONE, 9, true));
     return guests.reported(HOME).getFirst().state();
   }
 
   @Test
   void whoEndsTidilyBecauseItsHostIsShutDownHasNotDoneItsWork() {
-    Exit exit = Verdict.said(Exit.code(0), false, InterruptionReasons.HOST_SHUTDOWN);
+    Exit exit = ExitClassifier.said(Exit.code(0), false, InterruptionReasons.HOST_SHUTDOWN);
     assertThat(endsWhileItsHostIsShutDown(MoveMode.NEVER, exit))
         .isInstanceOf(GuestState.Left.class);
   }
 
   @Test
   void whoHadEndedJustBeforeItsHostWasShutDownHasDoneItsWork() {
-    Exit exit = Verdict.said(Exit.code(0), true, InterruptionReasons.HOST_SHUTDOWN);
+    Exit exit = ExitClassifier.said(Exit.code(0), true, InterruptionReasons.HOST_SHUTDOWN);
     assertThat(endsWhileItsHostIsShutDown(MoveMode.NEVER, exit))
         .isEqualTo(new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 5, 9));
   }

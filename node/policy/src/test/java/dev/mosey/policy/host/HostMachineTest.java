@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -43,8 +43,8 @@ class HostMachineTest {
   private static final BooksId BOOKS = new BooksId(HOME, "store", 1, 1);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private final List<GuestsEffect> effects = new ArrayList<>();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final List<HostEffect> effects = new ArrayList<>();
   private JobSpec spec = HomeSamples.job().spec();
   private long millis = 1_000_000;
   private long ordersSeq;
@@ -52,16 +52,16 @@ class HostMachineTest {
 
   @BeforeEach
   void open() {
-    give(2, GuestsInput.Mode.OPEN);
+    give(2, HostInput.Mode.OPEN);
   }
 
-  private void give(int slots, GuestsInput.Mode mode) {
-    handle(new GuestsInput.CapacityChanged(new Capacity(Resources.of(slots, 0), slots), mode));
+  private void give(int slots, HostInput.Mode mode) {
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(slots, 0), slots), mode));
   }
 
-  private void handle(GuestsInput input) {
+  private void handle(HostInput input) {
     effects.clear();
-    effects.addAll(guests.handle(input, new Now(millis + 1_000_000_000, millis)));
+    effects.addAll(guests.handle(input, new ClockReading(millis + 1_000_000_000, millis)));
   }
 
   private void orders(Order... orders) {
@@ -70,13 +70,13 @@ class HostMachineTest {
 
   private void orders(BooksId books, HostId to, long seq, Order... orders) {
     handle(
-        new GuestsInput.OrdersIn(
+        new HostInput.OrdersIn(
             new Orders(books, seq, to, reportSeq, List.of(orders), Map.of(1L, spec))));
   }
 
   /** Sends a report: what comes next answers it. */
   private Report report() {
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.ReportDue(HOME));
     Report report = sent(Report.class);
     reportSeq = report.seq();
     return report;
@@ -92,15 +92,15 @@ class HostMachineTest {
 
   private <T> T sent(Class<T> type) {
     return effects.stream()
-        .filter(GuestsEffect.Send.class::isInstance)
-        .map(effect -> ((GuestsEffect.Send) effect).message())
+        .filter(HostEffect.Send.class::isInstance)
+        .map(effect -> ((HostEffect.Send) effect).message())
         .filter(type::isInstance)
         .map(type::cast)
         .findFirst()
         .orElseThrow(() -> new AssertionError("no " + type.getSimpleName() + " in " + effects));
   }
 
-  private <T extends GuestsEffect> T effect(Class<T> type) {
+  private <T extends HostEffect> T effect(Class<T> type) {
     return effects.stream()
         .filter(type::isInstance)
         .map(type::cast)
@@ -108,7 +108,7 @@ class HostMachineTest {
         .orElseThrow(() -> new AssertionError("no " + type.getSimpleName() + " in " + effects));
   }
 
-  private boolean has(Class<? extends GuestsEffect> type) {
+  private boolean has(Class<? extends HostEffect> type) {
     return effects.stream().anyMatch(type::isInstance);
   }
 
@@ -124,20 +124,19 @@ class HostMachineTest {
   private void runs(int incarnation) {
     report();
     orders(start(incarnation, null));
-    handle(new GuestsInput.BodyStarted(ID, incarnation, 5));
+    handle(new HostInput.BodyStarted(ID, incarnation, 5));
   }
 
   private void asks() {
     runs(1);
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
-    handle(
-        new GuestsInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
-    handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, null)));
+    handle(new HostInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
+    handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
   }
 
   private void ends(int incarnation, Exit exit) {
-    handle(new GuestsInput.BodyEnded(ID, incarnation, exit, OutputEnds.NONE, 9, true));
+    handle(new HostInput.BodyEnded(ID, incarnation, exit, OutputEnds.NONE, 9, true));
   }
 
   @Test
@@ -145,7 +144,7 @@ class HostMachineTest {
     report();
     millis += 300;
     orders(start(1, null));
-    assertThat(effect(GuestsEffect.StartBody.class).deadlineBootMillis())
+    assertThat(effect(HostEffect.StartBody.class).deadlineBootMillis())
         .isEqualTo(millis - 300 + LEASE);
     assertThat(reported(1)).isInstanceOf(GuestState.Running.class);
   }
@@ -153,10 +152,10 @@ class HostMachineTest {
   @Test
   void startsNothingWithoutALease() {
     orders(start(1, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
     assertThat(reported(1)).isEqualTo(new GuestState.Preparing());
     orders(new Order.Renew(ID, 1, LEASE));
-    assertThat(has(GuestsEffect.StartBody.class)).isTrue();
+    assertThat(has(HostEffect.StartBody.class)).isTrue();
   }
 
   @Test
@@ -164,7 +163,7 @@ class HostMachineTest {
     report();
     millis += LEASE;
     orders(start(1, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
   }
 
   @Test
@@ -172,16 +171,16 @@ class HostMachineTest {
     report();
     millis += LEASE - 100;
     orders(start(1, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
     assertThat(reported(1)).isEqualTo(new GuestState.Preparing());
     orders(new Order.Renew(ID, 1, LEASE));
-    assertThat(effect(GuestsEffect.StartBody.class).deadlineBootMillis()).isEqualTo(millis + LEASE);
+    assertThat(effect(HostEffect.StartBody.class).deadlineBootMillis()).isEqualTo(millis + LEASE);
   }
 
   @Test
   void aGuestOfTheSameNodesHomeNeedsNone() {
     orders(new Order.Start(ID, 1, null, 0, 0, null));
-    assertThat(effect(GuestsEffect.StartBody.class).deadlineBootMillis()).isEqualTo(Long.MAX_VALUE);
+    assertThat(effect(HostEffect.StartBody.class).deadlineBootMillis()).isEqualTo(Long.MAX_VALUE);
   }
 
   @Test
@@ -190,7 +189,7 @@ class HostMachineTest {
     millis += 1_000;
     report();
     orders(new Order.Renew(ID, 1, LEASE));
-    assertThat(effect(GuestsEffect.SetLease.class).deadlineBootMillis()).isEqualTo(millis + LEASE);
+    assertThat(effect(HostEffect.SetLease.class).deadlineBootMillis()).isEqualTo(millis + LEASE);
   }
 
   @Test
@@ -213,35 +212,35 @@ class HostMachineTest {
   @Test
   void ordersForAnEarlierSessionAreAnsweredWithAReport() {
     orders(BOOKS, new HostId(BETA.node(), 0), 1, start(1, null));
-    assertThat(effects).containsExactly(new GuestsEffect.ReportSoon(HOME));
+    assertThat(effects).containsExactly(new HostEffect.ReportSoon(HOME));
   }
 
   @Test
   void aRepeatedStartAfterTheEndStartsNothing() {
     runs(1);
     ends(1, Exit.code(0));
-    assertThat(has(GuestsEffect.SpoolPut.class)).isTrue();
+    assertThat(has(HostEffect.SpoolPut.class)).isTrue();
     orders(start(1, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
     assertThat(reported(1)).isInstanceOf(GuestState.Ended.class);
     orders(new Order.Drop(ID, 1));
-    assertThat(has(GuestsEffect.SpoolDrop.class)).isTrue();
+    assertThat(has(HostEffect.SpoolDrop.class)).isTrue();
     assertThat(guests.all()).isEmpty();
   }
 
   @Test
   void anEndIsReportedOnlyWhenItsOutputIsAtHome() {
     runs(1);
-    handle(new GuestsInput.BodyEnded(ID, 1, Exit.code(0), OutputEnds.NONE, 9, false));
+    handle(new HostInput.BodyEnded(ID, 1, Exit.code(0), OutputEnds.NONE, 9, false));
     assertThat(reported(1)).isInstanceOf(GuestState.Running.class);
     assertThat(guests.freeSlots()).as("but its room is free").isEqualTo(2);
-    handle(new GuestsInput.OutputTakenAll(ID, 1));
+    handle(new HostInput.OutputTakenAll(ID, 1));
     assertThat(reported(1)).isInstanceOf(GuestState.Ended.class);
   }
 
   @Test
   void refusesForGoodWhatItHasNoRoomFor() {
-    give(1, GuestsInput.Mode.OPEN);
+    give(1, HostInput.Mode.OPEN);
     runs(1);
     ProcessId other = new ProcessId(HOME, 1, 7);
     orders(new Order.Start(other, 1, null, 0, LEASE, null));
@@ -253,7 +252,7 @@ class HostMachineTest {
 
   @Test
   void aBlockedHostLetsNothingIn() {
-    give(2, GuestsInput.Mode.BLOCKED);
+    give(2, HostInput.Mode.BLOCKED);
     report();
     orders(start(1, null));
     assertThat(reported(1))
@@ -265,7 +264,7 @@ class HostMachineTest {
     report();
     orders(new Order.Stop(ID, 1, 0, "cancelled"));
     orders(start(1, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
     assertThat(reported(1)).isEqualTo(new GuestState.Refused(RefusalCode.STOPPED, "cancelled"));
   }
 
@@ -273,15 +272,15 @@ class HostMachineTest {
   void aLapsedLeaseEndsTheGuestAndKeepsItsCheckpoint() {
     runs(1);
     Image image = HomeSamples.image(3, BETA.node());
-    handle(new GuestsInput.BodyCheckpointed(ID, 1, image));
+    handle(new HostInput.BodyCheckpointed(ID, 1, image));
     assertThat(reported(1)).isEqualTo(new GuestState.Running(5, image));
     millis += LEASE;
-    handle(new GuestsInput.Tick());
-    assertThat(has(GuestsEffect.KillBody.class)).isTrue();
-    assertThat(effect(GuestsEffect.SpoolPut.class).guest().image()).isEqualTo(image);
+    handle(new HostInput.Tick());
+    assertThat(has(HostEffect.KillBody.class)).isTrue();
+    assertThat(effect(HostEffect.SpoolPut.class).guest().image()).isEqualTo(image);
     assertThat(reported(1)).as("its body is there").isEqualTo(new GuestState.Running(5, null));
     orders(new Order.Stop(ID, 1, 0, "it is not to run here"));
-    assertThat(has(GuestsEffect.ReportSoon.class)).as("that is no news").isFalse();
+    assertThat(has(HostEffect.ReportSoon.class)).as("that is no news").isFalse();
     ends(1, Exit.signal(9));
     assertThat(reported(1)).isInstanceOf(GuestState.Left.class);
     report();
@@ -301,14 +300,13 @@ class HostMachineTest {
   void isCheckpointedBeforeItsLeaseEndsAndResumesWhenTheHomeIsBack() {
     runs(1);
     millis += LEASE - GuestsSettings.USUAL.checkpointMillis();
-    handle(new GuestsInput.Tick());
-    assertThat(has(GuestsEffect.PauseBody.class)).isTrue();
-    handle(
-        new GuestsInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
+    handle(new HostInput.Tick());
+    assertThat(has(HostEffect.PauseBody.class)).isTrue();
+    handle(new HostInput.BodyPaused(ID, 1, HomeSamples.image(1, BETA.node()), OutputEnds.NONE, 7));
     assertThat(phase(1)).isEqualTo(Phase.PARKED);
     report();
     orders(new Order.Renew(ID, 1, LEASE));
-    assertThat(has(GuestsEffect.ResumeBody.class)).isTrue();
+    assertThat(has(HostEffect.ResumeBody.class)).isTrue();
     assertThat(phase(1)).isEqualTo(Phase.RUNNING);
   }
 
@@ -319,9 +317,9 @@ class HostMachineTest {
     assertThat(reported(1))
         .isEqualTo(new GuestState.AsksToMove(1, GAMMA, image, OutputEnds.NONE, "hand", 0, 7));
     orders(new Order.Moved(ID, 1, 1));
-    assertThat(effect(GuestsEffect.MoveOver.class).failed()).isNull();
-    assertThat(effect(GuestsEffect.MoveOver.class).imageBytes()).isEqualTo(image.blob().bytes());
-    assertThat(has(GuestsEffect.KillBody.class)).isTrue();
+    assertThat(effect(HostEffect.MoveOver.class).failed()).isNull();
+    assertThat(effect(HostEffect.MoveOver.class).imageBytes()).isEqualTo(image.blob().bytes());
+    assertThat(has(HostEffect.KillBody.class)).isTrue();
     orders(new Order.Drop(ID, 1));
     assertThat(phase(1)).as("kept while its body may still be there").isEqualTo(Phase.LEFT);
     ends(1, Exit.signal(9));
@@ -334,12 +332,12 @@ class HostMachineTest {
   void whoHasAskedForTheCommitWaitsForTheHomeAlone() {
     asks();
     millis += LEASE - 1;
-    handle(new GuestsInput.Tick());
-    handle(new GuestsInput.NodeAway(GAMMA.node()));
-    handle(new GuestsInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, "lost it")));
+    handle(new HostInput.Tick());
+    handle(new HostInput.NodeAway(GAMMA.node()));
+    handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, "lost it")));
     assertThat(phase(1)).isEqualTo(Phase.ASKING);
     millis += 1;
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(phase(1)).as("its lease is over all the same").isEqualTo(Phase.LEFT);
   }
 
@@ -347,29 +345,29 @@ class HostMachineTest {
   void resumesWhenTheHomeAborts() {
     asks();
     orders(new Order.MoveAborted(ID, 1, 1, "no"));
-    assertThat(has(GuestsEffect.ResumeBody.class)).isTrue();
-    assertThat(effect(GuestsEffect.MoveOver.class).failed()).isEqualTo("no");
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    assertThat(has(HostEffect.ResumeBody.class)).isTrue();
+    assertThat(effect(HostEffect.MoveOver.class).failed()).isEqualTo("no");
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     assertThat(sent(Offer.class).move()).as("a new attempt has a new number").isEqualTo(2);
   }
 
   @Test
   void givesUpASilentTargetBeforeItAsksForTheCommit() {
     runs(1);
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     millis += GuestsSettings.USUAL.offerMillis();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(sent(OfferWithdrawn.class).move()).isEqualTo(1);
-    assertThat(effect(GuestsEffect.MoveOver.class).failed()).contains("gamma");
+    assertThat(effect(HostEffect.MoveOver.class).failed()).contains("gamma");
     assertThat(phase(1)).isEqualTo(Phase.RUNNING);
   }
 
   @Test
   void aDeclinedOfferCostsNothing() {
     runs(1);
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    handle(new GuestsInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, "no room")));
-    assertThat(has(GuestsEffect.PauseBody.class)).isFalse();
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    handle(new HostInput.OfferAnswerIn(new OfferAnswer(ID, 1, 1, GAMMA, "no room")));
+    assertThat(has(HostEffect.PauseBody.class)).isFalse();
     assertThat(phase(1)).isEqualTo(Phase.RUNNING);
   }
 
@@ -377,35 +375,35 @@ class HostMachineTest {
   void whatMustNotMoveStays() {
     spec = HomeSamples.job().move(MoveMode.NEVER).spec();
     runs(1);
-    handle(new GuestsInput.MoveOut(ID, GAMMA.node(), "hand", 0));
-    assertThat(effect(GuestsEffect.MoveOver.class).failed()).contains("--move never");
+    handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
+    assertThat(effect(HostEffect.MoveOver.class).failed()).contains("--move never");
     assertThat(phase(1)).isEqualTo(Phase.RUNNING);
   }
 
   @Test
   void keepsRoomForAnArrivalAndStartsItFromTheImageItBrought() {
-    give(1, GuestsInput.Mode.OPEN);
+    give(1, HostInput.Mode.OPEN);
     Image image = HomeSamples.image(1, GAMMA.node());
     Image here = HomeSamples.image(1, BETA.node());
-    handle(new GuestsInput.OfferIn(GAMMA.node(), new Offer(ID, 1, 1, spec, 100), null));
+    handle(new HostInput.OfferIn(GAMMA.node(), new Offer(ID, 1, 1, spec, 100), null));
     assertThat(sent(OfferAnswer.class).declined()).isNull();
     assertThat(guests.freeSlots()).isZero();
-    handle(new GuestsInput.TakeImageIn(GAMMA.node(), new TakeImage(ID, 1, 1, image, new byte[3])));
-    assertThat(effect(GuestsEffect.FetchImage.class).inline()).hasSize(3);
-    handle(new GuestsInput.ImageFetched(ID, 1, here));
+    handle(new HostInput.TakeImageIn(GAMMA.node(), new TakeImage(ID, 1, 1, image, new byte[3])));
+    assertThat(effect(HostEffect.FetchImage.class).inline()).hasSize(3);
+    handle(new HostInput.ImageFetched(ID, 1, here));
     assertThat(sent(ImageTaken.class).failed()).isNull();
     report();
     orders(start(2, image));
-    assertThat(effect(GuestsEffect.StartBody.class).image()).isEqualTo(here);
+    assertThat(effect(HostEffect.StartBody.class).image()).isEqualTo(here);
     assertThat(guests.arrivals()).isEmpty();
     assertThat(guests.freeSlots()).isZero();
   }
 
   @Test
   void roomThatIsNotUsedIsGivenFree() {
-    handle(new GuestsInput.OfferIn(GAMMA.node(), new Offer(ID, 1, 1, spec, 0), null));
+    handle(new HostInput.OfferIn(GAMMA.node(), new Offer(ID, 1, 1, spec, 0), null));
     millis += GuestsSettings.USUAL.reservationMillis();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(guests.arrivals()).isEmpty();
     assertThat(guests.free()).isEqualTo(Resources.of(2, 0));
   }
@@ -414,8 +412,8 @@ class HostMachineTest {
   void fetchesTheImageOfAnUnexpectedStart() {
     report();
     orders(start(2, HomeSamples.image(1, GAMMA.node())));
-    assertThat(effect(GuestsEffect.FetchImage.class).from()).isEqualTo(GAMMA.node());
-    handle(new GuestsInput.ImageFetchFailed(ID, 2, RefusalCode.NO_SPACE, "disk full"));
+    assertThat(effect(HostEffect.FetchImage.class).from()).isEqualTo(GAMMA.node());
+    handle(new HostInput.ImageFetchFailed(ID, 2, RefusalCode.NO_SPACE, "disk full"));
     assertThat(reported(2)).isEqualTo(new GuestState.Refused(RefusalCode.NO_SPACE, "disk full"));
   }
 
@@ -425,25 +423,25 @@ class HostMachineTest {
     report();
     orders(new Order.Moved(ID, 1, 1));
     orders(new Order.Start(ID, 3, null, 2, LEASE, null));
-    assertThat(has(GuestsEffect.StartBody.class)).isFalse();
+    assertThat(has(HostEffect.StartBody.class)).isFalse();
     ends(1, Exit.signal(9));
-    assertThat(effect(GuestsEffect.StartBody.class).incarnation()).isEqualTo(3);
+    assertThat(effect(HostEffect.StartBody.class).incarnation()).isEqualTo(3);
   }
 
   @Test
   void aNewSessionReportsWhatItsSpoolKept() {
     runs(1);
     ends(1, Exit.code(0));
-    Guest kept = effect(GuestsEffect.SpoolPut.class).guest();
+    Guest kept = effect(HostEffect.SpoolPut.class).guest();
     HostMachine next =
         new HostMachine(
             new HostId(BETA.node(), 2),
             GuestsSettings.USUAL,
-            Rules.SAFE,
+            SafetyRules.SAFE,
             List.of(kept),
             List.of(BOOKS));
     effects.clear();
-    effects.addAll(next.handle(new GuestsInput.Tick(), new Now(0, 0)));
+    effects.addAll(next.handle(new HostInput.Tick(), new ClockReading(0, 0)));
     assertThat(sent(Report.class).guests())
         .singleElement()
         .satisfies(guest -> assertThat(guest.state()).isInstanceOf(GuestState.Ended.class));
@@ -453,16 +451,16 @@ class HostMachineTest {
   void remembersNewBooksBeforeItStartsAnythingOfTheirs() {
     report();
     orders(start(1, null));
-    assertThat(effects.get(0)).isEqualTo(new GuestsEffect.RememberBooks(BOOKS));
+    assertThat(effects.get(0)).isEqualTo(new HostEffect.RememberBooks(BOOKS));
   }
 
   @Test
   void whenTheDaemonEndsWhatCanIsPackedAndTheRestIsEnded() {
     runs(1);
-    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
-    assertThat(has(GuestsEffect.PauseBody.class)).isTrue();
+    handle(new HostInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
+    assertThat(has(HostEffect.PauseBody.class)).isTrue();
     Image image = HomeSamples.image(1, BETA.node());
-    handle(new GuestsInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
+    handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
     ends(1, Exit.signal(9));
     assertThat(reported(1))
         .isEqualTo(
@@ -479,8 +477,8 @@ class HostMachineTest {
   void whatCanNotBePackedIsStoppedAndNotCountedAsFailed() {
     spec = HomeSamples.job().move(MoveMode.NEVER).spec();
     runs(1);
-    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
-    assertThat(effect(GuestsEffect.StopBody.class).graceMillis()).isEqualTo(1_000);
+    handle(new HostInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
+    assertThat(effect(HostEffect.StopBody.class).graceMillis()).isEqualTo(1_000);
     ends(1, Exit.signal(15));
     assertThat(reported(1))
         .isEqualTo(
@@ -496,15 +494,15 @@ class HostMachineTest {
   @Test
   void aReportWithoutRoomForAllSaysSo() {
     GuestsSettings small = new GuestsSettings(1, 1, 1, 1, 1, 1, 10, 1, 0, 0, 0, 0);
-    HostMachine crowded = new HostMachine(BETA, small, Rules.SAFE, List.of(), List.of());
-    Now now = new Now(0, 0);
+    HostMachine crowded = new HostMachine(BETA, small, SafetyRules.SAFE, List.of(), List.of());
+    ClockReading now = new ClockReading(0, 0);
     for (int i = 1; i <= 2; i++) {
       Order stop = new Order.Stop(new ProcessId(HOME, i, ProcessId.SINGLE), 1, 0, "x");
       crowded.handle(
-          new GuestsInput.OrdersIn(new Orders(BOOKS, i, BETA, 0, List.of(stop), Map.of())), now);
+          new HostInput.OrdersIn(new Orders(BOOKS, i, BETA, 0, List.of(stop), Map.of())), now);
     }
     effects.clear();
-    effects.addAll(crowded.handle(new GuestsInput.ReportDue(HOME), now));
+    effects.addAll(crowded.handle(new HostInput.ReportDue(HOME), now));
     assertThat(sent(Report.class).partial()).isTrue();
     assertThat(sent(Report.class).guests()).hasSize(1);
   }
@@ -516,10 +514,10 @@ class HostMachineTest {
     report();
     orders(new Order.Drop(ID, 1));
     millis += GuestsSettings.USUAL.reportMillis();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(sent(Report.class).guests()).isEmpty();
     millis += GuestsSettings.USUAL.lingerMillis();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     assertThat(effects).isEmpty();
     assertThat(NodeName.of("beta")).isEqualTo(guests.self().node());
   }

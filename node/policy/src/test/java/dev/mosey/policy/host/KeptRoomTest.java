@@ -6,8 +6,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.JobId;
@@ -34,18 +34,18 @@ class KeptRoomTest {
   private final HostMachine gamma = host(GAMMA);
 
   private static HostMachine host(HostId self) {
-    return new HostMachine(self, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
+    return new HostMachine(self, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
   }
 
-  private static List<GuestsEffect> handle(HostMachine host, GuestsInput input) {
-    return host.handle(input, new Now(1_000_000_000, 1_000_000));
+  private static List<HostEffect> handle(HostMachine host, HostInput input) {
+    return host.handle(input, new ClockReading(1_000_000_000, 1_000_000));
   }
 
   @BeforeEach
   void open() {
     for (HostMachine host : List.of(beta, gamma)) {
       Capacity capacity = new Capacity(Resources.of(4, 0), 4);
-      handle(host, new GuestsInput.CapacityChanged(capacity, GuestsInput.Mode.OPEN));
+      handle(host, new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN));
     }
   }
 
@@ -53,31 +53,31 @@ class KeptRoomTest {
     ProcessId id = new ProcessId(HOME, job, ProcessId.SINGLE);
     Orders.Order start = new Orders.Order.Start(id, 1, null, 0, 10_000, null, true);
     BooksId books = new BooksId(HOME, "store", 1, 1);
-    long seen = sent(Report.class, host, new GuestsInput.ReportDue(HOME)).seq();
+    long seen = sent(Report.class, host, new HostInput.ReportDue(HOME)).seq();
     Orders orders =
         new Orders(books, job, host.self(), seen, List.of(start), Map.of((long) job, spec));
-    handle(host, new GuestsInput.OrdersIn(orders));
-    handle(host, new GuestsInput.BodyStarted(id, 1, 5));
+    handle(host, new HostInput.OrdersIn(orders));
+    handle(host, new HostInput.BodyStarted(id, 1, 5));
   }
 
   private void keep(int cores) {
     RoomWish wish = new RoomWish(new JobId(HOME, 9), Resources.of(cores, 0), 50, 0);
-    handle(gamma, new GuestsInput.RoomKept(wish));
+    handle(gamma, new HostInput.RoomKept(wish));
   }
 
   /** What gamma answers when this process of beta is to move there; null: it may. */
   private String declined(int job, JobSpec spec, String reason) {
     runs(beta, job, spec);
     ProcessId id = new ProcessId(HOME, job, ProcessId.SINGLE);
-    Offer offer = sent(Offer.class, beta, new GuestsInput.MoveOut(id, GAMMA.node(), reason, 0));
-    return sent(OfferAnswer.class, gamma, new GuestsInput.OfferIn(BETA.node(), offer, null))
+    Offer offer = sent(Offer.class, beta, new HostInput.MoveOut(id, GAMMA.node(), reason, 0));
+    return sent(OfferAnswer.class, gamma, new HostInput.OfferIn(BETA.node(), offer, null))
         .declined();
   }
 
-  private static <T> T sent(Class<T> type, HostMachine by, GuestsInput input) {
+  private static <T> T sent(Class<T> type, HostMachine by, HostInput input) {
     return handle(by, input).stream()
-        .filter(GuestsEffect.Send.class::isInstance)
-        .map(effect -> ((GuestsEffect.Send) effect).message())
+        .filter(HostEffect.Send.class::isInstance)
+        .map(effect -> ((HostEffect.Send) effect).message())
         .filter(type::isInstance)
         .map(type::cast)
         .findFirst()
@@ -94,7 +94,7 @@ class KeptRoomTest {
     runs(gamma, 1, limited(0));
     keep(4);
     assertThat(declined(2, limited(0), reason)).isEqualTo(KEPT);
-    handle(gamma, new GuestsInput.RoomKept(null));
+    handle(gamma, new HostInput.RoomKept(null));
     assertThat(declined(3, limited(0), reason)).isNull();
   }
 

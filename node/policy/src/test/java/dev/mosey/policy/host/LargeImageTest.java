@@ -6,8 +6,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.Image;
@@ -23,25 +23,25 @@ class LargeImageTest {
   private static final long BYTES = 1_200_000_000;
 
   private final HostMachine target =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
 
-  private void handle(GuestsInput input, long millis) {
-    target.handle(input, new Now(millis + 1_000_000_000, millis + 1_000_000));
+  private void handle(HostInput input, long millis) {
+    target.handle(input, new ClockReading(millis + 1_000_000_000, millis + 1_000_000));
   }
 
   /** At 10 MB/s it takes two minutes: with the time of a small one it would never move. */
   @Test
   void findsItsRoomKeptAsLongAsItTakes() {
     Capacity capacity = new Capacity(Resources.of(2, 0), 2);
-    handle(new GuestsInput.CapacityChanged(capacity, GuestsInput.Mode.OPEN), 0);
+    handle(new HostInput.CapacityChanged(capacity, HostInput.Mode.OPEN), 0);
     Offer offer = new Offer(ID, 1, 1, HomeSamples.job().spec(), 0);
-    handle(new GuestsInput.OfferIn(GAMMA.node(), offer, null), 0);
+    handle(new HostInput.OfferIn(GAMMA.node(), offer, null), 0);
     Image image = new Image(new Blob("a".repeat(64), BYTES), "java/1", GAMMA.node(), 0, 0, 0);
-    handle(new GuestsInput.TakeImageIn(GAMMA.node(), new TakeImage(ID, 1, 1, image, null)), 0);
+    handle(new HostInput.TakeImageIn(GAMMA.node(), new TakeImage(ID, 1, 1, image, null)), 0);
 
-    handle(new GuestsInput.Tick(), 10 * GuestsSettings.USUAL.reservationMillis());
+    handle(new HostInput.Tick(), 10 * GuestsSettings.USUAL.reservationMillis());
     assertThat(target.arrivals()).hasSize(1);
-    handle(new GuestsInput.Tick(), 15 * GuestsSettings.USUAL.reservationMillis());
+    handle(new HostInput.Tick(), 15 * GuestsSettings.USUAL.reservationMillis());
     assertThat(target.arrivals()).isEmpty();
   }
 }

@@ -4,8 +4,8 @@ import static dev.mosey.policy.home.HomeSamples.HOME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -28,25 +28,26 @@ class NamedResourcesTest {
           .spec();
 
   private final HostMachine guests =
-      new HostMachine(HomeSamples.BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
+      new HostMachine(
+          HomeSamples.BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
   private long seq;
 
-  private List<GuestsEffect> handle(GuestsInput input) {
-    return guests.handle(input, new Now(1_000_000, 1_000));
+  private List<HostEffect> handle(HostInput input) {
+    return guests.handle(input, new ClockReading(1_000_000, 1_000));
   }
 
   private void has(double gpus, String... labels) {
     Resources all =
         Resources.of(Map.of("cores", 2.0, "gpu", gpus))
             .withLabels(List.of(labels), Resources.PLENTY);
-    handle(new GuestsInput.CapacityChanged(new Capacity(all, 2), GuestsInput.Mode.OPEN));
+    handle(new HostInput.CapacityChanged(new Capacity(all, 2), HostInput.Mode.OPEN));
   }
 
   private String declined() {
     NodeName gamma = HomeSamples.GAMMA.node();
-    return handle(new GuestsInput.OfferIn(gamma, new Offer(ID, 1, 1, SPEC, 0), null)).stream()
-        .filter(effect -> effect instanceof GuestsEffect.Send send && send.to().equals(gamma))
-        .map(effect -> ((OfferAnswer) ((GuestsEffect.Send) effect).message()).declined())
+    return handle(new HostInput.OfferIn(gamma, new Offer(ID, 1, 1, SPEC, 0), null)).stream()
+        .filter(effect -> effect instanceof HostEffect.Send send && send.to().equals(gamma))
+        .map(effect -> ((OfferAnswer) ((HostEffect.Send) effect).message()).declined())
         .findFirst()
         .orElse("");
   }
@@ -56,7 +57,7 @@ class NamedResourcesTest {
     Order start = new Order.Start(ID, incarnation, null, 0, 0, null, true);
     BooksId books = new BooksId(HOME, "store", 1, 1);
     handle(
-        new GuestsInput.OrdersIn(
+        new HostInput.OrdersIn(
             new Orders(books, ++seq, HomeSamples.BETA, 0, List.of(start), Map.of(1L, SPEC))));
     return guests.guest(ID, incarnation);
   }

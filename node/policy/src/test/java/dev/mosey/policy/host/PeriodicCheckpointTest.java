@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.home.HomeSamples;
 import dev.mosey.policy.host.Guest.Phase;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
@@ -29,33 +29,30 @@ class PeriodicCheckpointTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
 
   private final HostMachine guests =
-      new HostMachine(BETA, GuestsSettings.USUAL, Rules.SAFE, List.of(), List.of());
-  private final List<GuestsEffect> effects = new ArrayList<>();
+      new HostMachine(BETA, GuestsSettings.USUAL, SafetyRules.SAFE, List.of(), List.of());
+  private final List<HostEffect> effects = new ArrayList<>();
   private long millis = 1_000_000;
 
-  private void handle(GuestsInput input) {
+  private void handle(HostInput input) {
     effects.clear();
-    effects.addAll(guests.handle(input, new Now(millis + 1_000_000_000, millis)));
+    effects.addAll(guests.handle(input, new ClockReading(millis + 1_000_000_000, millis)));
   }
 
   private void runs(MoveMode move, long every) {
-    handle(
-        new GuestsInput.CapacityChanged(
-            new Capacity(Resources.of(2, 0), 2), GuestsInput.Mode.OPEN));
-    handle(new GuestsInput.ReportDue(HOME));
+    handle(new HostInput.CapacityChanged(new Capacity(Resources.of(2, 0), 2), HostInput.Mode.OPEN));
+    handle(new HostInput.ReportDue(HOME));
     BooksId books = new BooksId(HOME, "store", 1, 1);
     JobSpec spec = HomeSamples.job().move(move).checkpointEvery(every).spec();
     // Without end: leases are none of this test's business.
     Order.Start start = new Order.Start(ID, 1, null, 0, 0, null);
-    handle(
-        new GuestsInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
-    handle(new GuestsInput.BodyStarted(ID, 1, millis));
+    handle(new HostInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
+    handle(new HostInput.BodyStarted(ID, 1, millis));
   }
 
   private boolean isAskedAfter(long length) {
     millis += length;
-    handle(new GuestsInput.Tick());
-    return effects.contains(new GuestsEffect.PauseBody(ID, 1));
+    handle(new HostInput.Tick());
+    return effects.contains(new HostEffect.PauseBody(ID, 1));
   }
 
   private Phase phase() {
@@ -70,8 +67,8 @@ class PeriodicCheckpointTest {
       assertThat(isAskedAfter(1)).isTrue();
       assertThat(isAskedAfter(1)).as("once").isFalse();
       Image image = HomeSamples.image(i, BETA.node());
-      handle(new GuestsInput.BodyPaused(ID, 1, image, OutputEnds.NONE, millis));
-      assertThat(effects).contains(new GuestsEffect.ResumeBody(ID, 1));
+      handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, millis));
+      assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));
       assertThat(phase()).isEqualTo(Phase.RUNNING);
       assertThat(guests.reported(HOME).getFirst().state())
           .isInstanceOfSatisfying(
@@ -84,7 +81,7 @@ class PeriodicCheckpointTest {
   void whoFailsToSaveIsAskedAgainNextTime() {
     runs(MoveMode.CHECKPOINT, EVERY);
     assertThat(isAskedAfter(EVERY)).isTrue();
-    handle(new GuestsInput.BodyPauseFailed(ID, 1, "it did not save in time"));
+    handle(new HostInput.BodyPauseFailed(ID, 1, "it did not save in time"));
     assertThat(phase()).isEqualTo(Phase.RUNNING);
     assertThat(isAskedAfter(EVERY - 1)).isFalse();
     assertThat(isAskedAfter(1)).isTrue();

@@ -57,7 +57,7 @@ class BackfillTest {
   private static final class Home {
     private final NodeName name;
     private final List<Work> queue = new ArrayList<>();
-    private final RoomWishes wishes = new RoomWishes();
+    private final ReservationRequests wishes = new ReservationRequests();
     private NodeName wishedAt;
     private long jobs;
 
@@ -71,7 +71,7 @@ class BackfillTest {
     private final Resources has;
     private final int slots;
     private final List<Work> running = new ArrayList<>();
-    private final RoomKeeping keeping = new RoomKeeping(Long.MAX_VALUE / 4);
+    private final BackfillReservation keeping = new BackfillReservation(Long.MAX_VALUE / 4);
 
     private Host(String name, int slots, Resources has) {
       this.id = new HostId(NodeName.of(name), 1);
@@ -148,7 +148,7 @@ class BackfillTest {
     return Resources.of(Map.of(Resources.CORES, (double) count));
   }
 
-  private Room room(Host host) {
+  private OfferedCapacity room(Host host) {
     Resources free = host.free();
     int slots = host.slots - host.running.size();
     NodeState state =
@@ -168,20 +168,20 @@ class BackfillTest {
             .having(host.has);
     RoomWish wish = host.keeping.first(now).orElse(null);
     if (wish == null) {
-      return new Room(state, slots, free, 0);
+      return new OfferedCapacity(state, slots, free, 0);
     }
-    List<RoomKeeping.Running> running =
+    List<BackfillReservation.Running> running =
         host.running.stream()
             .map(
                 work ->
-                    new RoomKeeping.Running(
+                    new BackfillReservation.Running(
                         work.spec.resources(),
                         work.spec.timeLimitMillis() == 0
                             ? KeptRoom.UNKNOWN
                             : work.started + work.spec.timeLimitMillis() - now))
             .toList();
-    RoomKeeping.Offer offer = RoomKeeping.offer(wish, free, slots, running);
-    return new Room(state, offer.slots(), offer.free(), 0, offer.kept());
+    BackfillReservation.Offer offer = BackfillReservation.offer(wish, free, slots, running);
+    return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
   }
 
   /** Homes and hosts talk until nobody has news. */
@@ -197,7 +197,7 @@ class BackfillTest {
   }
 
   private boolean place(Home home) {
-    List<Room> rooms = hosts.stream().map(this::room).toList();
+    List<OfferedCapacity> rooms = hosts.stream().map(this::room).toList();
     List<QueueHead> heads =
         home.queue.stream()
             .limit(64)
@@ -218,9 +218,9 @@ class BackfillTest {
       host.running.add(work);
       home.queue.remove(work);
     }
-    Optional<RoomWishes.Wish> wish =
+    Optional<ReservationRequests.Wish> wish =
         home.wishes.next(home.name, matches.blocked(), hosts.stream().map(this::room).toList());
-    NodeName at = wish.map(RoomWishes.Wish::host).orElse(null);
+    NodeName at = wish.map(ReservationRequests.Wish::host).orElse(null);
     boolean changed = false;
     for (Host host : hosts) {
       NodeName name = host.id.node();

@@ -66,11 +66,11 @@ final class PlaceSamples {
     return new QueueHead(new JobId(ALPHA, job), spec, List.of(runs), count, 50, 0, 0, avoid);
   }
 
-  static Room room(String name, double load, int slots) {
+  static OfferedCapacity room(String name, double load, int slots) {
     return room(name, load, 1, slots, Resources.of(slots, 10_000));
   }
 
-  static Room room(String name, double load, double speed, int slots, Resources free) {
+  static OfferedCapacity room(String name, double load, double speed, int slots, Resources free) {
     NodeState state =
         new NodeState(
             new HostId(NodeName.of(name), 7),
@@ -85,6 +85,6 @@ final class PlaceSamples {
             true,
             1_000,
             60_000);
-    return new Room(state, slots, free, 0);
+    return new OfferedCapacity(state, slots, free, 0);
   }
 }

@@ -9,7 +9,7 @@ import static dev.mosey.policy.place.PlaceSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.balance.ThresholdPolicy;
 import dev.mosey.policy.home.Assignment;
@@ -37,11 +37,11 @@ import org.junit.jupiter.api.Test;
 class PlacementTest {
   private static final BalancePolicy POLICY = new ThresholdPolicy(Tunes.DEFAULTS);
 
-  private static Matches match(List<QueueHead> heads, Room... rooms) {
+  private static Matches match(List<QueueHead> heads, OfferedCapacity... rooms) {
     return match(heads, 1, rooms);
   }
 
-  private static Matches match(List<QueueHead> heads, long seed, Room... rooms) {
+  private static Matches match(List<QueueHead> heads, long seed, OfferedCapacity... rooms) {
     return Placement.match(POLICY, ALPHA, heads, List.of(rooms), 3, new SplittableRandom(seed));
   }
 
@@ -56,7 +56,7 @@ class PlacementTest {
   void oneTaskGoesWhereItWillFinishSoonest() {
     assertThat(counts(match(List.of(head(1, 1)), room("alpha", 2, 4), room("beta", 0.5, 4))))
         .containsExactly(Map.entry("beta", 1));
-    Room fast = room("gamma", 0.5, 2, 4, Resources.of(4, 1_000));
+    OfferedCapacity fast = room("gamma", 0.5, 2, 4, Resources.of(4, 1_000));
     assertThat(counts(match(List.of(head(1, 1)), room("beta", 0, 4), fast)))
         .as("twice as fast and only half busy")
         .containsExactly(Map.entry("gamma", 1));
@@ -122,7 +122,7 @@ class PlacementTest {
 
   @Test
   void whatHasFailedOnANodeWaitsForAnotherWhereThereIsOne() {
-    Room free = room("beta", 0, 8);
+    OfferedCapacity free = room("beta", 0, 8);
     assertThat(counts(match(List.of(shunning(BETA)), free, room("gamma", 5, 1))))
         .isEqualTo(Map.of("gamma", 1));
     assertThat(match(List.of(shunning(BETA)), free, room("gamma", 5, 0)).assignments())
@@ -181,7 +181,8 @@ class PlacementTest {
   @Test
   void countsResourcesAsWellAsSlots() {
     QueueHead big = head(1, 4, Resources.of(Map.of("memory_mb", 400.0, "gpu", 1.0)));
-    Room room = room("beta", 0, 1, 8, Resources.of(Map.of("memory_mb", 1_500.0, "gpu", 2.0)));
+    OfferedCapacity room =
+        room("beta", 0, 1, 8, Resources.of(Map.of("memory_mb", 1_500.0, "gpu", 2.0)));
     assertThat(counts(match(List.of(big), room))).isEqualTo(Map.of("beta", 2));
     assertThat(match(List.of(big), room("beta", 0, 8)).assignments()).as("no gpu").isEmpty();
   }
@@ -201,7 +202,7 @@ class PlacementTest {
   @Test
   void memoryThatOthersUseIsNoRoom() {
     QueueHead big = head(1, 4, Resources.of(1, 3_000));
-    Room room = room("beta", 0, 8);
+    OfferedCapacity room = room("beta", 0, 8);
     assertThat(room.free().memoryMb()).isEqualTo(10_000);
     assertThat(room.state().memoryFreeMb()).isEqualTo(8_000);
     assertThat(counts(match(List.of(big), room))).isEqualTo(Map.of("beta", 2));
@@ -237,7 +238,7 @@ class PlacementTest {
                         jobs.get(i),
                         Resources.of(random.nextInt(1, 4), random.nextInt(300))))
             .toList();
-    List<Room> rooms =
+    List<OfferedCapacity> rooms =
         IntStream.range(0, slots.size())
             .mapToObj(i -> room("n" + i, random.nextInt(4), slots.get(i)))
             .toList();
@@ -256,14 +257,14 @@ class PlacementTest {
         }
       }
     }
-    for (Room room : rooms) {
+    for (OfferedCapacity room : rooms) {
       NodeName name = room.state().name();
       assertThat(taken.getOrDefault(name, 0)).isLessThanOrEqualTo(room.slots());
       assertThat(used.getOrDefault(name, Resources.NONE).fits(room.free())).isTrue();
     }
     // And nothing waits that would still fit.
     for (QueueHead head : matches.blocked()) {
-      for (Room room : rooms) {
+      for (OfferedCapacity room : rooms) {
         NodeName name = room.state().name();
         Resources left = room.free().minus(used.getOrDefault(name, Resources.NONE));
         boolean fits =
@@ -275,9 +276,9 @@ class PlacementTest {
 
   private static final Resources ONE_CORE = Resources.of(1, 0);
 
-  private static Room ahead(String name, int slots, int ahead) {
-    Room room = room(name, 0, slots);
-    return new Room(room.state(), slots, room.free(), ahead);
+  private static OfferedCapacity ahead(String name, int slots, int ahead) {
+    OfferedCapacity room = room(name, 0, slots);
+    return new OfferedCapacity(room.state(), slots, room.free(), ahead);
   }
 
   @Test
@@ -307,9 +308,9 @@ class PlacementTest {
     assertThat(match(List.of(head(1, 2, large)), ahead("alpha", 0, 10)).assignments()).isEmpty();
   }
 
-  private static Room having(Room room, String label) {
+  private static OfferedCapacity having(OfferedCapacity room, String label) {
     Resources has = Resources.NONE.withLabels(List.of(label), Resources.PLENTY);
-    return new Room(room.state().having(has), room.slots(), room.free(), room.ahead());
+    return new OfferedCapacity(room.state().having(has), room.slots(), room.free(), room.ahead());
   }
 
   private static QueueHead wanting(String label, int tasks, Set<NodeName> shun, long rank) {
@@ -318,12 +319,12 @@ class PlacementTest {
         head.id(), head.spec(), head.tasks(), tasks, 0, rank, 0, Set.of(), shun, null);
   }
 
-  private static Room ofKind(Room room, MachineKind kind) {
+  private static OfferedCapacity ofKind(OfferedCapacity room, MachineCompatibility kind) {
     Resources has = Resources.of(kind.published());
-    return new Room(room.state().having(has), room.slots(), room.free(), room.ahead());
+    return new OfferedCapacity(room.state().having(has), room.slots(), room.free(), room.ahead());
   }
 
-  private static QueueHead needing(MachineKind kind, NodeName... shunned) {
+  private static QueueHead needing(MachineCompatibility kind, NodeName... shunned) {
     QueueHead head = head(1, 1);
     return new QueueHead(
         head.id(), head.spec(), head.tasks(), 1, 50, 0, 0, Set.of(), Set.of(shunned), kind);
@@ -331,10 +332,12 @@ class PlacementTest {
 
   @Test
   void whatGoesOnFromItsImageIsPlacedOnlyWhereItCan() {
-    MachineKind kind = new MachineKind(7, "debian-glibc-2.36", "abc", 0);
-    Room lesser = ofKind(room("alpha", 0, 8), new MachineKind(3, kind.library(), "abc", 0));
-    Room other = ofKind(room("beta", 0, 8), new MachineKind(7, "debian-glibc-2.41", "abc", 0));
-    Room same = ofKind(room("gamma", 5, 1), kind);
+    MachineCompatibility kind = new MachineCompatibility(7, "debian-glibc-2.36", "abc", 0);
+    OfferedCapacity lesser =
+        ofKind(room("alpha", 0, 8), new MachineCompatibility(3, kind.library(), "abc", 0));
+    OfferedCapacity other =
+        ofKind(room("beta", 0, 8), new MachineCompatibility(7, "debian-glibc-2.41", "abc", 0));
+    OfferedCapacity same = ofKind(room("gamma", 5, 1), kind);
     assertThat(counts(match(List.of(needing(kind)), lesser, other, same)))
         .isEqualTo(Map.of("gamma", 1));
     assertThat(match(List.of(needing(kind)), lesser, other).assignments()).isEmpty();
@@ -348,9 +351,10 @@ class PlacementTest {
 
   @Test
   void roomIsKeptForItOnlyWhereItCanGoOn() {
-    MachineKind kind = new MachineKind(7, "debian-glibc-2.36", "abc", 0);
-    Room lesser = ofKind(room("alpha", 0, 3), new MachineKind(3, kind.library(), "abc", 0));
-    Room same = ofKind(room("gamma", 5, 1), kind);
+    MachineCompatibility kind = new MachineCompatibility(7, "debian-glibc-2.36", "abc", 0);
+    OfferedCapacity lesser =
+        ofKind(room("alpha", 0, 3), new MachineCompatibility(3, kind.library(), "abc", 0));
+    OfferedCapacity same = ofKind(room("gamma", 5, 1), kind);
     QueueHead small = needing(kind);
     QueueHead large =
         new QueueHead(
@@ -364,15 +368,15 @@ class PlacementTest {
             Set.of(),
             Set.of(),
             kind);
-    assertThat(new RoomWishes().next(ALPHA, List.of(large), List.of(lesser, same)))
-        .map(RoomWishes.Wish::host)
+    assertThat(new ReservationRequests().next(ALPHA, List.of(large), List.of(lesser, same)))
+        .map(ReservationRequests.Wish::host)
         .contains(GAMMA);
   }
 
   @Test
   void whatAsksForALabelGoesOnlyWhereItIsHoweverManyAndAlsoNow() {
-    Room free = room("alpha", 0, 8);
-    Room busy = having(room("beta", 5, 4), "ssd");
+    OfferedCapacity free = room("alpha", 0, 8);
+    OfferedCapacity busy = having(room("beta", 5, 4), "ssd");
     assertThat(counts(match(List.of(wanting("ssd", 9, Set.of(), 0)), free, busy)))
         .isEqualTo(Map.of("beta", 4));
     assertThat(counts(match(List.of(wanting("ssd", 9, Set.of(), -3)), free, busy)))

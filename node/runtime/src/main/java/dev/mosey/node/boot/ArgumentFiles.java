@@ -50,11 +50,13 @@ final class ArgumentFiles {
       }
       return words;
     } catch (NotText unclear) {
-      throw new Refusal(
-          Refusal.USAGE, unclear.what(file.toString()), unclear.hint(file.toString(), null));
+      throw new DaemonException(
+          DaemonException.USAGE,
+          unclear.what(file.toString()),
+          unclear.hint(file.toString(), null));
     } catch (IOException unreadable) {
-      throw new Refusal(
-          Refusal.USAGE, "cannot read " + file + ": " + FileTrouble.why(unreadable), null);
+      throw new DaemonException(
+          DaemonException.USAGE, "cannot read " + file + ": " + FileTrouble.why(unreadable), null);
     }
   }
 }

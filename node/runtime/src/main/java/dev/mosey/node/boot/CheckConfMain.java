@@ -1,6 +1,6 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.config.Problems;
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.api.ProgramFault;
@@ -96,7 +96,7 @@ public final class CheckConfMain {
   }
 
   private int check(Path file, Map<String, String> environment, boolean quiet) {
-    Problems problems = new Problems();
+    ConfigProblems problems = new ConfigProblems();
     MosdMain.load(Map.of(), file, environment, problems);
     if (json) {
       print(Page.of(faults(problems)));
@@ -113,7 +113,7 @@ public final class CheckConfMain {
     return 0;
   }
 
-  private static List<ProgramFault> faults(Problems problems) {
+  private static List<ProgramFault> faults(ConfigProblems problems) {
     return Stream.concat(
             problems.warnings().stream()
                 .map(each -> new ProgramFault("warning", each.what(), each.hint())),
@@ -128,7 +128,7 @@ public final class CheckConfMain {
     } else {
       say(message, hint);
     }
-    return Refusal.USAGE;
+    return DaemonException.USAGE;
   }
 
   private void print(Object value) {

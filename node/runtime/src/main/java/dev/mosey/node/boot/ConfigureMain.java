@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.ConfigProblems.Problem;
 import dev.mosey.node.config.ConfigText;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.config.Problems.Problem;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.protocol.json.Json;
 import dev.mosey.protocol.text.FileTrouble;
@@ -75,11 +75,11 @@ public final class ConfigureMain {
     // What a link points to is replaced, not the link.
     file = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath().normalize();
     Map<String, Object> wanted = wanted(question.path("set"));
-    Problems problems = new Problems();
+    ConfigProblems problems = new ConfigProblems();
     NodeSettings settings = checked(Files.exists(file) ? file : null, problems);
     boolean changed = false;
     if (!wanted.isEmpty()) {
-      Problems ofChange = new Problems();
+      ConfigProblems ofChange = new ConfigProblems();
       try {
         String before = Files.exists(file) ? SavedText.text(Files.readAllBytes(file)) : "";
         String after = ConfigText.with(before, wanted);
@@ -113,20 +113,24 @@ public final class ConfigureMain {
   }
 
   /** Unless the file as it is has been found wrong already: that is the cause then. */
-  private static void refuse(Problems problems, String what, String hint) {
+  private static void refuse(ConfigProblems problems, String what, String hint) {
     if (problems.refusals().isEmpty()) {
       problems.refuse(what, hint);
     }
   }
 
-  private NodeSettings checked(Path file, Problems problems) {
+  private NodeSettings checked(Path file, ConfigProblems problems) {
     Map<String, String> others = new TreeMap<>(environment);
     others.keySet().removeIf(name -> name.startsWith("MOSD_"));
     return MosdMain.load(Map.of(), file, others, problems);
   }
 
   private ObjectNode answer(
-      Path file, boolean changed, NodeSettings settings, List<String> keys, Problems problems) {
+      Path file,
+      boolean changed,
+      NodeSettings settings,
+      List<String> keys,
+      ConfigProblems problems) {
     ObjectNode answer = Json.MAPPER.createObjectNode();
     answer.put("file", file.toString()).put("exists", Files.exists(file)).put("changed", changed);
     Config all = settings.all();
@@ -196,8 +200,8 @@ public final class ConfigureMain {
   }
 
   /** What was found in the new text is said of the file whose text it would be. */
-  private static Problems renamed(Problems found, Path written, Path file) {
-    Problems renamed = new Problems();
+  private static ConfigProblems renamed(ConfigProblems found, Path written, Path file) {
+    ConfigProblems renamed = new ConfigProblems();
     String before = written.getFileName().toString();
     String after = file.getFileName().toString();
     for (Problem each : found.refusals()) {

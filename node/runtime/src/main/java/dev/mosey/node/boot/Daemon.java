@@ -1,19 +1,19 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.cluster.ClusterKey;
-import dev.mosey.node.cluster.ClusterLife;
+import dev.mosey.node.cluster.ClusterLifecycle;
+import dev.mosey.node.cluster.ClusterTransport;
 import dev.mosey.node.cluster.MemberFile;
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.cluster.PostOffice;
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.host.HandedOver;
+import dev.mosey.node.host.HostHandoverState;
 import dev.mosey.node.host.HostSettings;
-import dev.mosey.node.keeper.BodyGroups;
-import dev.mosey.node.keeper.FenceSweep;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.keeper.OrphanSweep;
+import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.store.AtomicFile;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.StoreException;
@@ -68,7 +68,7 @@ final class Daemon {
   private final NodeSettings settings;
   private final Path restoreFrom;
   private final Optional<NodeName> deputyBy;
-  private final Function<String, Optional<Problems>> foresight;
+  private final Function<String, Optional<ConfigProblems>> foresight;
   private final PrintStream out;
   private final PrintStream err;
   private final KeyDirectory keys;
@@ -78,7 +78,7 @@ final class Daemon {
   private RunNote note;
   private boolean toBeFollowed;
   private String successorsHost;
-  private HandedOver left;
+  private HostHandoverState left;
   private Optional<String> passedOn = Optional.empty();
 
   /** What the main thread waits for. */
@@ -114,7 +114,7 @@ final class Daemon {
       NodeSettings settings,
       Path restoreFrom,
       String deputyBy,
-      Function<String, Optional<Problems>> foresight,
+      Function<String, Optional<ConfigProblems>> foresight,
       PrintStream out,
       PrintStream err) {
     this.settings = settings;
@@ -129,7 +129,7 @@ final class Daemon {
   /**
    * Runs until it is stopped; returns the exit status.
    *
-   * @throws Refusal with a line for the user
+   * @throws DaemonException with a line for the user
    */
   int run() {
     checkFree(settings.network().port(), "port");
@@ -143,8 +143,8 @@ final class Daemon {
       AtomicFile will = store.directory().file("succession");
       DaemonHandover.Left inherited =
           DaemonHandover.take(will).orElse(new DaemonHandover.Left(null, null));
-      HandedOver before = inherited.over();
-      try (LastingKeeper keeper = keeper(fence, before, store.directory().isNew())) {
+      HostHandoverState before = inherited.over();
+      try (RestartingKeeper keeper = keeper(fence, before, store.directory().isNew())) {
         DaemonSignals.listen(this::signalled);
         if (inherited.stop() != null) {
           signalled(inherited.stop());
@@ -158,9 +158,9 @@ final class Daemon {
         }
       }
     } catch (StoreException failed) {
-      throw new Refusal(Refusal.REFUSED, failed.getMessage(), failed.hint());
+      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), failed.hint());
     } catch (KeeperException failed) {
-      throw new Refusal(Refusal.REFUSED, failed.getMessage(), null);
+      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), null);
     } finally {
       // Else it stays until the next daemon's replaces it: tools wait for that one.
       if (note != null && !isToBeFollowed()) {
@@ -181,21 +181,22 @@ final class Daemon {
   }
 
   /** What that one is left, or null. */
-  HandedOver left() {
+  HostHandoverState left() {
     return left;
   }
 
-  private int work(ClusterKey key, NodeStore store, Keeper keeper, HostId self, HandedOver before) {
-    PostOffice office = new PostOffice(self, settings.cluster().messageBytes());
+  private int work(
+      ClusterKey key, NodeStore store, Keeper keeper, HostId self, HostHandoverState before) {
+    ClusterTransport office = new ClusterTransport(self, settings.cluster().messageBytes());
     AtomicFile members = store.directory().file("members");
-    ClusterLife cluster =
-        new ClusterLife(
-            new ClusterLife.Parts(
+    ClusterLifecycle cluster =
+        new ClusterLifecycle(
+            new ClusterLifecycle.Parts(
                 settings,
                 key,
                 office,
                 new MemberFile(members::readText, members::writeText),
-                ClusterLife.CAPABILITIES,
+                ClusterLifecycle.CAPABILITIES,
                 view -> happened.add(new Happened.Changed(view)),
                 why -> happened.add(notLetIn(store, why))));
     StandbyHomes deputies = deputies(store, office, cluster);
@@ -207,7 +208,7 @@ final class Daemon {
       return endEarly();
     }
     try {
-      ClusterLife.Presence presence = node.presence();
+      ClusterLifecycle.Presence presence = node.presence();
       cluster.begin(presence);
       int exit = waitForTheEnd(node, cluster, presence);
       if (!toBeFollowed) {
@@ -215,8 +216,8 @@ final class Daemon {
       }
       return exit;
     } catch (BindException inUse) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           inUse.getMessage(),
           "choose another port with --port, or stop the program that uses this one");
     } finally {
@@ -230,11 +231,11 @@ final class Daemon {
       ClusterKey key,
       NodeStore store,
       Keeper keeper,
-      PostOffice office,
-      ClusterLife cluster,
+      ClusterTransport office,
+      ClusterLifecycle cluster,
       HostId self,
       StandbyHomes deputies,
-      HandedOver before) {
+      HostHandoverState before) {
     return new Node.Parts(
         settings,
         key,
@@ -292,15 +293,16 @@ final class Daemon {
     return 0;
   }
 
-  private static Refusal broken(String why) {
-    return new Refusal(
-        Refusal.REFUSED,
+  private static DaemonException broken(String why) {
+    return new DaemonException(
+        DaemonException.REFUSED,
         why,
         "no accepted job is lost; fix the problem, then start the node again");
   }
 
   /** Of this node for homes that are away; a deputy has none, and looks whether it is still one. */
-  private StandbyHomes deputies(NodeStore store, PostOffice office, ClusterLife cluster) {
+  private StandbyHomes deputies(
+      NodeStore store, ClusterTransport office, ClusterLifecycle cluster) {
     if (deputyBy.isPresent()) {
       return StandbyHomes.none(
           settings,
@@ -311,7 +313,8 @@ final class Daemon {
     return StandbyHomes.start(settings, store, office::ownAddress, cluster::view);
   }
 
-  private int waitForTheEnd(Node node, ClusterLife cluster, ClusterLife.Presence presence) {
+  private int waitForTheEnd(
+      Node node, ClusterLifecycle cluster, ClusterLifecycle.Presence presence) {
     while (true) {
       switch (take()) {
         case Happened.Changed changed -> {
@@ -320,8 +323,8 @@ final class Daemon {
         }
         case Happened.NotLetIn refused -> {
           cluster.leave(Duration.ZERO);
-          throw new Refusal(
-              Refusal.REFUSED,
+          throw new DaemonException(
+              DaemonException.REFUSED,
               settings.name() + " cannot join its cluster: " + refused.why().text(),
               JoinReasons.hint(refused.why().cause()));
         }
@@ -432,8 +435,8 @@ final class Daemon {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(InetAddress.getByName(host), port));
     } catch (IOException inUse) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           "port " + port + " on " + host + " is in use",
           "choose another port with --"
               + key
@@ -446,8 +449,8 @@ final class Daemon {
     try {
       return ClusterKey.open(keys, crypto);
     } catch (IOException unusable) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           FileTrouble.why(unusable),
           "check the key directory, or choose another with --key-dir");
     }
@@ -469,25 +472,25 @@ final class Daemon {
     try {
       return StoreSettings.from(settings.all());
     } catch (IllegalArgumentException wrong) {
-      throw new Refusal(Refusal.USAGE, wrong.getMessage(), null);
+      throw new DaemonException(DaemonException.USAGE, wrong.getMessage(), null);
     }
   }
 
   private static void sweep(String fence) {
-    FenceSweep.Result swept = FenceSweep.sweep(fence);
+    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
     if (!swept.found().isEmpty()) {
       LOG.warn("event=swept found={}", swept.found());
     }
     if (!swept.left().isEmpty()) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           "cannot kill the processes left by an earlier run of this node: " + swept.left(),
           "kill them manually, then start the node again");
     }
   }
 
   /** The keeper that was left with its bodies; or, once nothing of before runs, a new one. */
-  private LastingKeeper keeper(String fence, HandedOver before, boolean isNew) {
+  private RestartingKeeper keeper(String fence, HostHandoverState before, boolean isNew) {
     Consumer<String> givenUp =
         why ->
             giveUp(
@@ -496,10 +499,10 @@ final class Daemon {
     Function<Consumer<String>, Keeper> starter =
         onEnd -> Keepers.start(settings.keeper(), fence, onEnd);
     int nice = HostSettings.from(settings.all()).nice();
-    BodyGroups groups = BodyGroups.open(settings.name().value(), nice);
+    WorkloadCgroups groups = WorkloadCgroups.open(settings.name().value(), nice);
     if (before != null) {
       try {
-        return new LastingKeeper(
+        return new RestartingKeeper(
             onEnd -> Keepers.adopt(before.keeper(), settings.keeper(), fence, onEnd),
             starter,
             givenUp,
@@ -512,6 +515,6 @@ final class Daemon {
     if (!isNew) {
       sweep(fence);
     }
-    return new LastingKeeper(null, starter, givenUp, groups);
+    return new RestartingKeeper(null, starter, givenUp, groups);
   }
 }

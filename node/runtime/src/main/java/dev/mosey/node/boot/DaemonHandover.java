@@ -1,7 +1,7 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.host.HandedOver;
-import dev.mosey.node.keeper.Replacement;
+import dev.mosey.node.host.HostHandoverState;
+import dev.mosey.node.keeper.ProcessExec;
 import dev.mosey.node.store.AtomicFile;
 import dev.mosey.protocol.json.Json;
 import java.io.File;
@@ -47,7 +47,7 @@ final class DaemonHandover {
    * @param stop the signal that told this process to end while the one handed over to the other, or
    *     null: the other will do it
    */
-  record Left(HandedOver over, String stop) {}
+  record Left(HostHandoverState over, String stop) {}
 
   /** Leaves it. */
   static void leave(AtomicFile file, Left left) {
@@ -143,7 +143,8 @@ final class DaemonHandover {
       command.set(0, Files.readSymbolicLink(Path.of("/proc/self/exe")).toString());
       return command;
     } catch (IOException unreadable) {
-      throw new Refusal(Refusal.REFUSED, "cannot read /proc/self", "start the node again manually");
+      throw new DaemonException(
+          DaemonException.REFUSED, "cannot read /proc/self", "start the node again manually");
     }
   }
 
@@ -152,8 +153,8 @@ final class DaemonHandover {
    *
    * @param over what it is left, or null
    */
-  static void begin(List<String> command, HandedOver over) {
-    Replacement.by(command, over == null ? null : over.keeper());
+  static void begin(List<String> command, HostHandoverState over) {
+    ProcessExec.by(command, over == null ? null : over.keeper());
   }
 
   private static String startTicks() {

@@ -31,7 +31,7 @@ final class HttpPort {
   /**
    * Binds the port; returns its address.
    *
-   * @throws Refusal when it can't be had
+   * @throws DaemonException when it can't be had
    */
   static Urls open(Gateway gateway, NetworkSettings network, ClusterKey key) {
     String address = network.host();
@@ -46,8 +46,8 @@ final class HttpPort {
               "https://" + authority,
               "http://" + LOOPBACK + ":" + bind(gateway, LOOPBACK, 0, null));
     } catch (CompletionException inUse) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           "cannot open http-port "
               + wanted
               + " on "

@@ -1,10 +1,10 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.ConfigProblems.Problem;
+import dev.mosey.node.config.ConfigSection;
 import dev.mosey.node.config.MachineSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.config.Problems.Problem;
-import dev.mosey.node.config.Section;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.host.HostSettings;
 import dev.mosey.node.host.LiveProbe;
@@ -46,12 +46,12 @@ public final class MosdMain {
         DaemonHandover.begin(
             DaemonHandover.command(List.of(args), last.getFirst().successorsHost()),
             last.getFirst().left());
-      } catch (Refusal | IllegalStateException failed) {
+      } catch (DaemonException | IllegalStateException failed) {
         say(
             System.err,
             failed.getMessage(),
             "start the node again; its running tasks were terminated");
-        exit = Refusal.REFUSED;
+        exit = DaemonException.REFUSED;
       }
     }
     // Not exit: hooks of libraries have nothing left to do, and could only hang.
@@ -90,16 +90,16 @@ public final class MosdMain {
       String hint = Objects.requireNonNullElse(wrongUsage.hint(), "see 'mosd --help'");
       say(err, wrongUsage.getMessage(), hint);
       return wrongUsage.exit();
-    } catch (Refusal refusal) {
+    } catch (DaemonException refusal) {
       say(err, refusal.getMessage(), refusal.hint());
       return refusal.exit();
     } catch (IllegalArgumentException badSetting) {
       say(err, badSetting.getMessage(), null);
-      return Refusal.USAGE;
+      return DaemonException.USAGE;
     } catch (RuntimeException fault) {
       LoggerFactory.getLogger(MosdMain.class).error("event=fault", fault);
       say(err, "internal error: " + fault, "please report this bug, and include the lines above");
-      return Refusal.REFUSED;
+      return DaemonException.REFUSED;
     } finally {
       out.flush();
       err.flush();
@@ -107,12 +107,12 @@ public final class MosdMain {
   }
 
   /** Reads what the next daemon will, as that one will, if it is of this version. */
-  private static Optional<Problems> foresee(
+  private static Optional<ConfigProblems> foresee(
       MosdOptions options, Map<String, String> environment, String host) {
     if (!DaemonHandover.isOfThisVersion()) {
       return Optional.empty();
     }
-    Problems problems = new Problems();
+    ConfigProblems problems = new ConfigProblems();
     Map<String, Object> flags = options.flags();
     if (host != null) {
       flags.put("host", host);
@@ -133,7 +133,7 @@ public final class MosdMain {
 
   private static NodeSettings settings(
       MosdOptions options, Map<String, String> environment, PrintStream err) {
-    Problems problems = new Problems();
+    ConfigProblems problems = new ConfigProblems();
     Path file = SettingsLoader.fileToRead(options.config(), options.keyDirectory(), environment);
     NodeSettings settings = load(options.flags(), file, environment, problems);
     settings.users().check(problems);
@@ -146,7 +146,7 @@ public final class MosdMain {
     }
     if (!refusals.isEmpty()) {
       Problem last = refusals.getLast();
-      throw new Refusal(Refusal.USAGE, last.what(), last.hint());
+      throw new DaemonException(DaemonException.USAGE, last.what(), last.hint());
     }
     return settings;
   }
@@ -169,9 +169,12 @@ public final class MosdMain {
 
   /** Reads everything that can be set, each value by who uses it. */
   static NodeSettings load(
-      Map<String, Object> flags, Path file, Map<String, String> environment, Problems problems) {
+      Map<String, Object> flags,
+      Path file,
+      Map<String, String> environment,
+      ConfigProblems problems) {
     NodeSettings settings = SettingsLoader.load(flags, file, environment, problems);
-    Section mosd = Section.of(settings.all(), problems);
+    ConfigSection mosd = ConfigSection.of(settings.all(), problems);
     HostSettings.from(mosd);
     StreamSettings.from(mosd);
     StoreSettings.from(mosd);

@@ -2,43 +2,43 @@ package dev.mosey.node.boot;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.mosey.node.cluster.ClusterKey;
-import dev.mosey.node.cluster.ClusterLife;
+import dev.mosey.node.cluster.ClusterLifecycle;
+import dev.mosey.node.cluster.ClusterTransport;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.cluster.PekkoConfig;
-import dev.mosey.node.cluster.Post;
-import dev.mosey.node.cluster.PostOffice;
 import dev.mosey.node.cluster.Recipients;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.config.NetworkSettings;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.config.SharedUsers;
 import dev.mosey.node.config.UnsafeSettings;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.gateway.Events;
 import dev.mosey.node.gateway.Gateway;
 import dev.mosey.node.home.Home;
-import dev.mosey.node.home.HomeParts;
+import dev.mosey.node.home.HomeDependencies;
 import dev.mosey.node.home.JobHistory;
-import dev.mosey.node.host.HandedOver;
+import dev.mosey.node.host.DurableHostStateStore;
+import dev.mosey.node.host.HostHandoverState;
 import dev.mosey.node.host.HostSettings;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
-import dev.mosey.node.host.StoreMemory;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.load.Calibration;
-import dev.mosey.node.load.KeptFigures;
-import dev.mosey.node.load.Keyboard;
-import dev.mosey.node.load.KeyboardWatch;
 import dev.mosey.node.load.LinuxMachine;
 import dev.mosey.node.load.LoadMonitor;
+import dev.mosey.node.load.LoadStateFiles;
+import dev.mosey.node.load.UserActivityMonitor;
+import dev.mosey.node.load.UserActivityProbe;
 import dev.mosey.node.login.LocalLogin;
-import dev.mosey.node.schedule.KeptCosts;
-import dev.mosey.node.schedule.KeptMode;
+import dev.mosey.node.schedule.MigrationCostFile;
 import dev.mosey.node.schedule.MoveLedger;
+import dev.mosey.node.schedule.NodeModeFile;
 import dev.mosey.node.schedule.Scheduler;
-import dev.mosey.node.schedule.SchedulerParts;
+import dev.mosey.node.schedule.SchedulerDependencies;
 import dev.mosey.node.store.Backup;
 import dev.mosey.node.store.DataDirectory;
 import dev.mosey.node.store.NodeStore;
@@ -49,7 +49,7 @@ import dev.mosey.node.stream.BlobFetcher;
 import dev.mosey.node.stream.BlobServer;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeAddress;
@@ -97,9 +97,9 @@ final class Node {
   private static final Duration OPEN_PATIENCE = Duration.ofMinutes(5);
   private static final String DEVICES = "mosd.guests.devices";
   private final Parts parts;
-  private final Post post;
+  private final Transport post;
   private final Users users;
-  private final Halt halt;
+  private final CrashInjector halt;
   private final Events events;
   private final ActorSystem<Void> system;
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
@@ -115,7 +115,7 @@ final class Node {
   private final FileService files;
   private final CompletableFuture<JobFiles> jobFiles = new CompletableFuture<>();
   private final Gateway gateway;
-  private final PlacingGate gate;
+  private final PlacementGate gate;
   private final HttpPort.Urls http;
   private final Optional<LocalLogin> login;
   private final BooksId books;
@@ -151,16 +151,16 @@ final class Node {
       ClusterKey key,
       NodeStore store,
       Keeper keeper,
-      PostOffice office,
-      ClusterLife cluster,
+      ClusterTransport office,
+      ClusterLifecycle cluster,
       HostId self,
       Consumer<String> broken,
       CompletableFuture<?> givenUp,
       Consumer<Duration> shutDown,
       Consumer<String> restart,
-      Function<String, Optional<Problems>> foresight,
+      Function<String, Optional<ConfigProblems>> foresight,
       Gateway.Adoption adoption,
-      HandedOver carried,
+      HostHandoverState carried,
       boolean deputy) {}
 
   private Node(Parts parts) {
@@ -171,8 +171,8 @@ final class Node {
             parts.settings().users(),
             parts.keeper().supervision(),
             parts.deputy() ? null : parts.store().directory().path());
-    this.post = DisorderlyPost.over(parts.office(), unsafe);
-    this.halt = new Halt(unsafe.haltAt(), unsafe.haltCount());
+    this.post = FaultInjectingTransport.over(parts.office(), unsafe);
+    this.halt = new CrashInjector(unsafe.haltAt(), unsafe.haltCount());
     this.told = new MembershipView(parts.self().node(), false, Map.of());
     this.events =
         new Events(parts.self(), parts.settings().gateway().eventsKept(), Clock.systemUTC());
@@ -207,15 +207,18 @@ final class Node {
     this.loads = spawn(LoadMonitor.create(loadParts()), "loads");
     loadsKnown.complete(loads);
     if (!parts.settings().schedule().door().none()) {
-      Keyboard keyboard = new Keyboard(Path.of(parts.settings().all().getString(DEVICES)));
-      spawn(KeyboardWatch.create(keyboard::idleMillis, blocking, this::keyboardSeen), "keyboard");
+      UserActivityProbe keyboard =
+          new UserActivityProbe(Path.of(parts.settings().all().getString(DEVICES)));
+      spawn(
+          UserActivityMonitor.create(keyboard::idleMillis, blocking, this::keyboardSeen),
+          "keyboard");
     }
     spawn(ActorWatchdog.create(vital(), () -> ending, parts.broken()), "vitals");
     this.gateway = gateway();
     jobFiles.complete(gateway.jobFiles());
     wire();
     this.gate =
-        new PlacingGate(store.directory(), () -> home.tell(new Home.Observe(this::queueChanged)));
+        new PlacementGate(store.directory(), () -> home.tell(new Home.Observe(this::queueChanged)));
     this.books = awaitOpen();
     // Its own books are the right ones, also where a database was begun anew.
     host.tell(new ProcessHost.Succeed(books, system.ignoreRef()));
@@ -226,7 +229,7 @@ final class Node {
 
   /** Where people on this machine are known; a deputy leaves that to the machine's own node. */
   private Optional<LocalLogin> login() {
-    SharedUsers users = parts.settings().users();
+    MultiUserSettings users = parts.settings().users();
     if (!users.shared() || parts.deputy()) {
       return Optional.empty();
     }
@@ -241,8 +244,8 @@ final class Node {
                   http.here(),
                   Clock.systemUTC())));
     } catch (IOException refused) {
-      throw new Refusal(
-          Refusal.REFUSED,
+      throw new DaemonException(
+          DaemonException.REFUSED,
           refused.getMessage(),
           "set mosd.users.login to another path for the login socket");
     }
@@ -251,7 +254,7 @@ final class Node {
   /**
    * Starts the actors; returns when the books and the HTTP port are open.
    *
-   * @throws Refusal with a line for the user
+   * @throws DaemonException with a line for the user
    * @throws CancellationException when it was given up before that
    */
   static Node start(Parts parts) {
@@ -279,14 +282,16 @@ final class Node {
         blocking);
   }
 
-  private HomeParts homeParts() {
+  private HomeDependencies homeParts() {
     NodeStore store = parts.store();
-    return new HomeParts(
-        new RightfulPost(post, store.books()),
+    return new HomeDependencies(
+        new FencedTransport(post, store.books()),
         store.home(),
         "mosey.journal",
         "mosey.snapshots",
-        parts.settings().unsafe().cutBack() ? store.output() : new UncutOutput(store.output()),
+        parts.settings().unsafe().cutBack()
+            ? store.output()
+            : new NonTruncatingOutputStore(store.output()),
         store::historyAgain,
         store.directory().space(),
         homeFetcher,
@@ -307,13 +312,14 @@ final class Node {
   private ProcessHost.Parts hostParts() {
     NodeStore store = parts.store();
     return new ProcessHost.Parts(
-        parts.deputy() ? new SilentPost(post) : post,
+        parts.deputy() ? new MutedTransport(post) : post,
         store.directory().mark(),
         parts.keeper(),
         store.home().guestBlobs(),
         fetcher,
         blobServer.attachments(),
-        new StoreMemory(store.spool(), store.directory().file("guests"), (JsonMapper) Json.MAPPER),
+        new DurableHostStateStore(
+            store.spool(), store.directory().file("guests"), (JsonMapper) Json.MAPPER),
         BootClock.system(),
         Clock.systemUTC(),
         ProcessHost.directory(store.directory().path(), users),
@@ -330,9 +336,9 @@ final class Node {
         resumption -> this.gateway.rollBack(resumption));
   }
 
-  private SchedulerParts schedulerParts() {
+  private SchedulerDependencies schedulerParts() {
     DataDirectory directory = parts.store().directory();
-    return new SchedulerParts(
+    return new SchedulerDependencies(
         parts.settings().schedule(),
         post,
         new MoveLedger(
@@ -340,8 +346,8 @@ final class Node {
                 parts.settings().schedule().ledgerBytes(),
                 parts.settings().schedule().ledgerLines())
             .observedBy(events::moved),
-        new KeptMode(directory.path()),
-        new KeptCosts(directory.path()),
+        new NodeModeFile(directory.path()),
+        new MigrationCostFile(directory.path()),
         BootClock.system(),
         Clock.systemUTC(),
         new SplittableRandom(),
@@ -358,7 +364,7 @@ final class Node {
         parts.settings().load(),
         post,
         new LinuxMachine(),
-        new KeptFigures(
+        new LoadStateFiles(
             parts.store().directory().path(),
             parts.settings().keyDirectory(),
             LinuxMachine.hostName()),
@@ -440,8 +446,8 @@ final class Node {
   }
 
   /** What the node says of itself to others. */
-  ClusterLife.Presence presence() {
-    return new ClusterLife.Presence(books, http.url(), blobServer::serve, this::streamsAlone);
+  ClusterLifecycle.Presence presence() {
+    return new ClusterLifecycle.Presence(books, http.url(), blobServer::serve, this::streamsAlone);
   }
 
   /** For nodes of the first release. */
@@ -491,7 +497,7 @@ final class Node {
     loads.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
     long until = System.nanoTime() + bound.toNanos();
     if (bound.isPositive()) {
-      Patience.waitFor(
+      ShutdownWaiter.waitFor(
           "migrating tasks away",
           AskPattern.<Scheduler.Command, Scheduler.Evacuated>ask(
               scheduler,
@@ -503,7 +509,7 @@ final class Node {
     }
     Duration left = Duration.ofNanos(Math.max(0, until - System.nanoTime()));
     Duration stopping = left.compareTo(STOP_PATIENCE) > 0 ? left : STOP_PATIENCE;
-    Patience.waitFor(
+    ShutdownWaiter.waitFor(
         "terminating the remaining tasks",
         AskPattern.<ProcessHost.Command, Integer>ask(
             host, ProcessHost.ShutDown::new, stopping, system.scheduler()),
@@ -517,7 +523,7 @@ final class Node {
    *
    * @return what it is to have; null when it can't be handed over
    */
-  HandedOver handOver(Duration ready, Duration patience) {
+  HostHandoverState handOver(Duration ready, Duration patience) {
     leaving = true;
     loads.tell(new LoadMonitor.ModeChanged(Mode.DRAINING));
     try {
@@ -543,7 +549,7 @@ final class Node {
   void end() {
     ending = true;
     login.ifPresent(LocalLogin::close);
-    Patience.waitFor(
+    ShutdownWaiter.waitFor(
         "closing the job records",
         AskPattern.<Home.Command, Done>ask(home, Home.Stop::new, END_PATIENCE, system.scheduler()),
         END_PATIENCE);
@@ -552,7 +558,7 @@ final class Node {
     fetcher.close();
     homeFetcher.close();
     system.terminate();
-    Patience.waitFor("stopping the actors", system.getWhenTerminated(), END_PATIENCE);
+    ShutdownWaiter.waitFor("stopping the actors", system.getWhenTerminated(), END_PATIENCE);
     blocking.shutdownNow();
   }
 

@@ -3,8 +3,8 @@ package dev.mosey.node.boot;
 import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.host.HostSettings;
 import dev.mosey.node.host.LiveProbe;
-import dev.mosey.node.keeper.BodyGroups;
 import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.store.StoreSettings;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import java.io.File;
@@ -27,7 +27,10 @@ final class NodeFeatures {
    * @param searched directories of programs, as {@code PATH} has them; null = none
    */
   static OfNode of(
-      NodeSettings settings, Keeper.Supervision supervision, BodyGroups groups, String searched) {
+      NodeSettings settings,
+      Keeper.Supervision supervision,
+      WorkloadCgroups groups,
+      String searched) {
     boolean hosts = settings.roles().contains(NodeSettings.HOST);
     boolean keeps = settings.roles().contains(NodeSettings.HOME);
     LiveProbe live = hosts ? LiveProbe.of(HostSettings.from(settings.all()).live()) : null;

@@ -1,10 +1,10 @@
 package dev.mosey.node.boot;
 
-import dev.mosey.node.config.SharedUsers;
+import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.keeper.Keeper.Supervision;
 import dev.mosey.node.keeper.Keepers;
-import dev.mosey.node.user.ManyUsers;
+import dev.mosey.node.user.SystemUsers;
 import dev.mosey.node.user.Users;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,9 +24,9 @@ final class NodeUsers {
    * The users.
    *
    * @param data this node's data directory, or null for a node that runs nothing
-   * @throws Refusal with a line and a hint, where programs could not run as their users
+   * @throws DaemonException with a line and a hint, where programs could not run as their users
    */
-  static Users of(SharedUsers settings, Supervision keeper, Path data) {
+  static Users of(MultiUserSettings settings, Supervision keeper, Path data) {
     if (!settings.shared()) {
       return Users.ONE;
     }
@@ -35,7 +35,7 @@ final class NodeUsers {
           "mosd.users.shared needs the native supervisor mosd-keeper, which was not found",
           "install a C compiler and build again, or set mosd.keeper.path");
     }
-    Users users = new ManyUsers(settings.rootJobs(), PATIENCE);
+    Users users = new SystemUsers(settings.rootJobs(), PATIENCE);
     try {
       if (data != null) {
         check(ProcessHost.directory(data, users));
@@ -47,8 +47,8 @@ final class NodeUsers {
     return users;
   }
 
-  private static Refusal refused(String why, String hint) {
-    return new Refusal(Refusal.USAGE, why, hint);
+  private static DaemonException refused(String why, String hint) {
+    return new DaemonException(DaemonException.USAGE, why, hint);
   }
 
   private static int mode(Path folder) throws IOException {

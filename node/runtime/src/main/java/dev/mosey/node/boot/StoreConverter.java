@@ -1,8 +1,8 @@
 package dev.mosey.node.boot;
 
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.store.Conversion;
 import dev.mosey.node.store.SharedSettings;
+import dev.mosey.node.store.StoreConversion;
 import dev.mosey.node.store.StoreException;
 import java.io.PrintStream;
 import java.security.SecureRandom;
@@ -14,18 +14,18 @@ final class StoreConverter {
   /**
    * Does it and says what was carried; the exit status.
    *
-   * @throws Refusal with a line for the user
+   * @throws DaemonException with a line for the user
    */
   static int run(NodeSettings settings, String kind, PrintStream out) {
     boolean toDatabase = kind.equals(SharedSettings.POSTGRESQL);
     if (settings.sharing().url().isEmpty()) {
-      throw new Refusal(
-          Refusal.USAGE,
+      throw new DaemonException(
+          DaemonException.USAGE,
           "--convert-store needs mosd.store.postgresql.url, which is not set",
           "set it in the configuration file (see --config)");
     }
     try {
-      Conversion.run(
+      StoreConversion.run(
               settings.data(),
               settings.name(),
               Daemon.storeSettings(settings),
@@ -36,7 +36,7 @@ final class StoreConverter {
               (what, counted) ->
                   out.printf("%-10s %8d, %d bytes%n", what, counted.number(), counted.bytes()));
     } catch (StoreException failed) {
-      throw new Refusal(Refusal.REFUSED, failed.getMessage(), failed.hint());
+      throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), failed.hint());
     }
     out.println(
         "the job records of "

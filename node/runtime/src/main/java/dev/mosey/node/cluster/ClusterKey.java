@@ -227,7 +227,7 @@ public final class ClusterKey {
       KeyPair pair = generator.generateKeyPair();
       return new KeyMaterial(
           pair.getPrivate().getEncoded(),
-          SelfSigned.certificate(pair, "mosey", from, from.plus(VALID)),
+          SelfSignedCertificate.certificate(pair, "mosey", from, from.plus(VALID)),
           randomText());
     } catch (GeneralSecurityException missing) {
       throw new IOException("cannot create the cluster key: " + missing, missing);

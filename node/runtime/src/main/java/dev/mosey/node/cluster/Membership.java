@@ -44,14 +44,14 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>A node knocks at its seeds and at every member that it remembers; whoever is there answers
- * with its own hello. Whether to join, to found or to go on is {@link Joining}'s decision. Inside,
- * it answers knocks, asks every member for its hello, and tells its listener whenever something
- * changed. What it says proves nothing about what runs where: the lease does.
+ * with its own hello. Whether to join, to found or to go on is {@link JoinPolicy}'s decision.
+ * Inside, it answers knocks, asks every member for its hello, and tells its listener whenever
+ * something changed. What it says proves nothing about what runs where: the lease does.
  */
 public final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-  /** An answer counts for so many knocks from the question on; see {@link Support}. */
+  /** An answer counts for so many knocks from the question on; see {@link FounderVote}. */
   private static final int ANSWER_LIFE_KNOCKS = 8;
 
   private static final int SUPPORT_KNOCKS = 14;
@@ -60,21 +60,21 @@ public final class Membership {
   private static final int EAGER_GREETINGS = 2;
   private static final Duration TICK_INSIDE = Duration.ofSeconds(1);
 
-  private final Wiring wiring;
+  private final MembershipDependencies wiring;
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
   private final Cluster cluster;
   private final String ownAddress;
-  private final Roster roster;
+  private final MemberRegistry roster;
   private final Map<NodeName, Answer> answers = new HashMap<>();
-  private final Strangers strangers = new Strangers();
-  private final Support support;
-  private final Namesakes namesakes;
-  private final Greeting greeting;
-  private final Ways ways;
+  private final KeyMismatchTracker strangers = new KeyMismatchTracker();
+  private final FounderVote support;
+  private final DuplicateNodeDetector namesakes;
+  private final HelloExchange greeting;
+  private final ReachabilityTracker ways;
   private final Map<Long, Long> knockedAtMillis = new HashMap<>();
-  private final Repeats knocksAgain = new Repeats(ANSWER_LIFE_KNOCKS);
-  private final Repeats greetingsAgain = new Repeats(EAGER_GREETINGS);
+  private final HelloRetrySchedule knocksAgain = new HelloRetrySchedule(ANSWER_LIFE_KNOCKS);
+  private final HelloRetrySchedule greetingsAgain = new HelloRetrySchedule(EAGER_GREETINGS);
   private boolean member;
   private boolean joins;
   private boolean givesWay;
@@ -100,7 +100,7 @@ public final class Membership {
 
   private record Stranger(String address) implements Command {}
 
-  private record Visited(Ways.Visited what) implements Command {}
+  private record Visited(ReachabilityTracker.Visited what) implements Command {}
 
   private record Tick() implements Command {}
 
@@ -109,24 +109,27 @@ public final class Membership {
   private record PatienceOver() implements Command {}
 
   /** A hello, and since when at the latest what it says is true. */
-  private record Answer(Roster.Said said, long sinceMillis, boolean support) {}
+  private record Answer(MemberRegistry.Said said, long sinceMillis, boolean support) {}
 
-  private Membership(Wiring wiring, ActorContext<Command> context, TimerScheduler<Command> timers) {
+  private Membership(
+      MembershipDependencies wiring,
+      ActorContext<Command> context,
+      TimerScheduler<Command> timers) {
     this.wiring = wiring;
     this.context = context;
     this.timers = timers;
     this.cluster = Cluster.get(context.getSystem());
     this.ownAddress = hostPort(cluster.selfMember().address());
-    this.roster = new Roster(wiring.self().node(), wiring.file().read());
-    this.support = new Support(knockMillis() * SUPPORT_KNOCKS);
-    this.greeting = new Greeting(wiring);
+    this.roster = new MemberRegistry(wiring.self().node(), wiring.file().read());
+    this.support = new FounderVote(knockMillis() * SUPPORT_KNOCKS);
+    this.greeting = new HelloExchange(wiring);
     ActorRef<Command> own = context.getSelf();
-    this.ways = new Ways(wiring, ownAddress, what -> own.tell(new Visited(what)));
-    this.namesakes = new Namesakes(knockMillis() * ANSWER_LIFE_KNOCKS);
+    this.ways = new ReachabilityTracker(wiring, ownAddress, what -> own.tell(new Visited(what)));
+    this.namesakes = new DuplicateNodeDetector(knockMillis() * ANSWER_LIFE_KNOCKS);
   }
 
   /** A membership that begins to look for its cluster at once. */
-  public static Behavior<Command> create(Wiring wiring) {
+  public static Behavior<Command> create(MembershipDependencies wiring) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new Membership(wiring, context, timers).start()));
   }
@@ -203,19 +206,19 @@ public final class Membership {
   private Behavior<Command> decide() {
     forgetOldAnswers();
     NodeName self = wiring.self().node();
-    Map<NodeName, Joining.Heard> heard = new HashMap<>();
+    Map<NodeName, JoinPolicy.Heard> heard = new HashMap<>();
     answers.forEach(
         (name, answer) ->
             heard.put(
                 name,
-                new Joining.Heard(
+                new JoinPolicy.Heard(
                     answer.said().hello().inCluster(),
                     answer.support() && self.equals(answer.said().hello().supports()),
                     seeds().contains(answer.said().address()))));
     Set<String> others = seeds();
     boolean amongSeeds = others.remove(ownAddress);
-    Joining.Standing standing =
-        new Joining.Standing(
+    JoinPolicy.Standing standing =
+        new JoinPolicy.Standing(
             self,
             wiring.file().first(),
             roster.remembered().keySet(),
@@ -223,10 +226,10 @@ public final class Membership {
             amongSeeds,
             support.free(nowMillis()),
             knocks - knocksBefore > ANSWER_LIFE_KNOCKS);
-    return switch (Joining.decide(standing, heard)) {
-      case Joining.Step.Join join -> join(answers.get(join.through()).said().address());
-      case Joining.Step.Found found -> join(ownAddress);
-      case Joining.Step.Wait wait -> Behaviors.same();
+    return switch (JoinPolicy.decide(standing, heard)) {
+      case JoinPolicy.Step.Join join -> join(answers.get(join.through()).said().address());
+      case JoinPolicy.Step.Found found -> join(ownAddress);
+      case JoinPolicy.Step.Wait wait -> Behaviors.same();
     };
   }
 
@@ -324,7 +327,7 @@ public final class Membership {
       return;
     }
     Reason refusal =
-        Admission.refusal(
+        NodeAdmission.refusal(
             wiring.self(), hello(null, 0, null, null, true), roster.stores(), from, hello);
     String home = roster.addresses().get(from.node());
     if (refusal == null && home != null && home.equals(knocked.address())) {
@@ -342,7 +345,7 @@ public final class Membership {
         case SUCCESSOR -> LOG.info("event=moved node={} from={}", from.node(), home);
       }
     }
-    if (member && home == null && hello.capabilities().contains(Greeting.ONE_PORT)) {
+    if (member && home == null && hello.capabilities().contains(HelloExchange.ONE_PORT)) {
       ways.heard(from.node(), knocked.address());
     }
     if (greeting.isNewsFor(from, hello)) {
@@ -356,7 +359,7 @@ public final class Membership {
                   from.node(), Reason.of(hello.refusalCause(), hello.refusal())));
     }
     if (refusal == null && hello.refusal() == null) {
-      take(new Roster.Said(from, knocked.address(), hello));
+      take(new MemberRegistry.Said(from, knocked.address(), hello));
     }
     if (!hello.answer()) {
       NodeName supports = member || joins ? null : supported();
@@ -369,7 +372,7 @@ public final class Membership {
     }
   }
 
-  private void take(Roster.Said said) {
+  private void take(MemberRegistry.Said said) {
     if (!roster.said(said)) {
       return;
     }
@@ -393,7 +396,7 @@ public final class Membership {
   private void giveWayTo(NodeName other, String address, Hello hello) {
     Set<NodeName> mine = roster.memberNames();
     boolean apart = member && hello.inCluster() && !mine.isEmpty() && !mine.contains(other);
-    if (apart && !givesWay && Greeting.mustGiveWay(wiring.self().node(), mine, hello)) {
+    if (apart && !givesWay && HelloExchange.mustGiveWay(wiring.self().node(), mine, hello)) {
       givesWay = true;
       // It may have been forgotten here: then nobody would look for it.
       roster.remember(other, address, hello);
@@ -441,16 +444,18 @@ public final class Membership {
 
   /** A new node that finds none but strangers ends; one that remembers members says so. */
   private void judgeStrangers() {
-    Optional<Strangers.Alone> alone =
+    Optional<KeyMismatchTracker.Alone> alone =
         strangers.judge(
-            new Strangers.Search(
+            new KeyMismatchTracker.Search(
                 targets(),
                 seeds(),
                 !answers.isEmpty(),
                 knocks - knocksBefore > ANSWER_LIFE_KNOCKS,
                 !roster.remembered().isEmpty()));
-    alone.filter(Strangers.Alone::givesUp).ifPresent(found -> wiring.refused().accept(found.why()));
-    noneButStrangers = alone.map(Strangers.Alone::why).orElse(null);
+    alone
+        .filter(KeyMismatchTracker.Alone::givesUp)
+        .ifPresent(found -> wiring.refused().accept(found.why()));
+    noneButStrangers = alone.map(KeyMismatchTracker.Alone::why).orElse(null);
     publish();
   }
 

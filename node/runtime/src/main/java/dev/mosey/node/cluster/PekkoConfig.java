@@ -143,7 +143,7 @@ public final class PekkoConfig {
       }
     }
     for (String name : serializers) {
-      String idle = IdleSerializer.class.getName();
+      String idle = UnusedSerializer.class.getName();
       named = named.withValue(name, ConfigValueFactory.fromAnyRef(idle));
     }
     return config.withValue(SERIALIZERS, named).withValue(BINDINGS, bound);

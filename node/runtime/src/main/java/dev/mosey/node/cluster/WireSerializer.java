@@ -20,12 +20,12 @@ public final class WireSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object object) {
-    return ((Letter) object).name();
+    return ((SerializedEnvelope) object).name();
   }
 
   @Override
   public byte[] toBinary(Object object) {
-    Letter letter = (Letter) object;
+    SerializedEnvelope letter = (SerializedEnvelope) object;
     byte[] sender = letter.sender().getBytes(StandardCharsets.US_ASCII);
     byte[] bytes = new byte[1 + sender.length + letter.bytes().length];
     bytes[0] = (byte) sender.length;
@@ -40,7 +40,7 @@ public final class WireSerializer extends SerializerWithStringManifest {
     if (senderEnd > bytes.length) {
       throw new NotSerializableException("truncated message of " + bytes.length + " bytes");
     }
-    return new Letter(
+    return new SerializedEnvelope(
         manifest,
         new String(bytes, 1, senderEnd - 1, StandardCharsets.US_ASCII),
         Arrays.copyOfRange(bytes, senderEnd, bytes.length));

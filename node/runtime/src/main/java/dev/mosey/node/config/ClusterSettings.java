@@ -37,7 +37,7 @@ public record ClusterSettings(
   private static final int MESSAGE_MOST = 192 * 1024;
   private static final int DIGEST_CHARACTERS = 16;
 
-  static ClusterSettings read(Section section, boolean shared) {
+  static ClusterSettings read(ConfigSection section, boolean shared) {
     ClusterSettings settings =
         new ClusterSettings(
             section.duration("heartbeat-interval", Duration.ofMillis(50), Duration.ofSeconds(10)),

@@ -49,7 +49,7 @@ public record HomeSettings(
    * @param atOnce how many are told at once; further ones wait
    */
   public record Notices(Duration timeout, int attempts, Duration pause, int atOnce) {
-    static Notices read(Section section) {
+    static Notices read(ConfigSection section) {
       return new Notices(
           section.duration("timeout", Duration.ofSeconds(1), Duration.ofHours(1)),
           section.whole("attempts", 1, 100),
@@ -58,8 +58,8 @@ public record HomeSettings(
     }
   }
 
-  static HomeSettings read(Section section) {
-    Section journal = section.in("journal");
+  static HomeSettings read(ConfigSection section) {
+    ConfigSection journal = section.in("journal");
     return new HomeSettings(
         section.whole("pending-max", 1, MANY),
         section.whole("batch-max", 1, MANY),

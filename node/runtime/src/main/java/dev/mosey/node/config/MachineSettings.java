@@ -67,7 +67,7 @@ public record MachineSettings(
     return new MachineSettings(slots, speed, Map.copyOf(more), Set.copyOf(all), devices);
   }
 
-  static MachineSettings read(Section section) {
+  static MachineSettings read(ConfigSection section) {
     Map<String, Double> resources = section.amounts("resource");
     Set<String> labels = Set.copyOf(section.list("label"));
     check(section, "resource", resources.keySet(), Resources::isName, "a-z, 0-9 and _, e.g. gpu");
@@ -86,7 +86,11 @@ public record MachineSettings(
 
   /** All members hear these names, and jobs ask for them. */
   private static void check(
-      Section section, String key, Collection<String> names, Predicate<String> good, String use) {
+      ConfigSection section,
+      String key,
+      Collection<String> names,
+      Predicate<String> good,
+      String use) {
     if (names.size() > NAMES_MAX) {
       section.refuse(key, "too many " + key + "s: a node can have at most " + NAMES_MAX, null);
     }

@@ -49,7 +49,7 @@ public record NetworkSettings(
     }
   }
 
-  static NetworkSettings read(Section section) {
+  static NetworkSettings read(ConfigSection section) {
     String host = section.text("host");
     if (host.isBlank() || host.equals("0.0.0.0") || host.equals("::")) {
       section.refuse(
@@ -77,7 +77,7 @@ public record NetworkSettings(
         seeds);
   }
 
-  private static void checkKnown(Section section, String host) {
+  private static void checkKnown(ConfigSection section, String host) {
     try {
       InetAddress address = InetAddress.getByName(host);
       // Debian has a machine's own name there, and the others can't reach it by that.

@@ -56,7 +56,7 @@ public record NodeSettings(
     GatewaySettings gateway,
     FilesSettings files,
     SharedSettings sharing,
-    SharedUsers users,
+    MultiUserSettings users,
     UnsafeSettings unsafe,
     Config given) {
   /** Role of a node that keeps books: what is submitted to it stays with it. */
@@ -96,7 +96,7 @@ public record NodeSettings(
         given);
   }
 
-  static NodeSettings read(Section mosd, Places places, Config given) {
+  static NodeSettings read(ConfigSection mosd, DefaultPaths places, Config given) {
     NodeName name =
         mosd.isAuto("name")
             ? mosd.parsed("name", auto -> NodeName.of(places.shortHostName()))
@@ -108,7 +108,7 @@ public record NodeSettings(
           "invalid value '" + String.join(",", roles) + "' for mosd.role",
           "use home, host or both");
     }
-    SharedUsers users = SharedUsers.read(mosd.in("users"));
+    MultiUserSettings users = MultiUserSettings.read(mosd.in("users"));
     return new NodeSettings(
         name,
         mosd.isAuto("data")

@@ -2,7 +2,7 @@ package dev.mosey.node.config;
 
 import dev.mosey.node.store.SharedSettings;
 import dev.mosey.policy.home.BooksLimits;
-import dev.mosey.policy.home.HostTrust;
+import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.UserLimits;
 import dev.mosey.policy.host.GuestsSettings;
 import dev.mosey.policy.lease.LeaseRules;
@@ -28,7 +28,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
   private static final long MEGABYTE = 1 << 20;
   private static final long USER_MEMORY_MOST = 1L << 50;
 
-  static PolicySettings read(Section mosd) {
+  static PolicySettings read(ConfigSection mosd) {
     return new PolicySettings(
         lease(mosd.in("lease"), SharedSettings.isShared(mosd.in("store"))),
         books(mosd.in("books")),
@@ -38,12 +38,12 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
   private static final long MINUTE_MILLIS = 60_000;
   private static final int YEAR_DAYS = 365;
 
-  private static LeaseRules lease(Section section, boolean booksMayGo) {
+  private static LeaseRules lease(ConfigSection section, boolean booksMayGo) {
     return new LeaseRules(
         section.number("drift", 0, DRIFT_MOST), millis(section, "margin", 0), booksMayGo);
   }
 
-  private static BooksLimits books(Section section) {
+  private static BooksLimits books(ConfigSection section) {
     return new BooksLimits(
         section.whole("jobs-max", 1, MANY),
         section.whole("tasks-max", 1, 10 * MANY),
@@ -70,7 +70,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
         users(section));
   }
 
-  private static UserLimits users(Section section) {
+  private static UserLimits users(ConfigSection section) {
     Map<String, UserLimits.Limit> users = new TreeMap<>();
     section
         .named("users", "each-user")
@@ -78,7 +78,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
     return new UserLimits(userLimit(section.in("each-user")), users);
   }
 
-  private static UserLimits.Limit userLimit(Section section) {
+  private static UserLimits.Limit userLimit(ConfigSection section) {
     long memory = section.bytes("memory", 0, USER_MEMORY_MOST);
     if (memory > 0 && memory < MEGABYTE) {
       section.refuse(
@@ -93,25 +93,25 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
         memory / MEGABYTE);
   }
 
-  private static BooksLimits.StartNow startNow(Section section) {
+  private static BooksLimits.StartNow startNow(ConfigSection section) {
     return new BooksLimits.StartNow(
         section.whole("urgent", 0, START_NOW_MOST), section.whole("each-user", 0, START_NOW_MOST));
   }
 
-  private static BooksLimits.Backup backup(Section section) {
+  private static BooksLimits.Backup backup(ConfigSection section) {
     return new BooksLimits.Backup(
         section.whole("jobs", 1, MANY), section.whole("attempts", 1, MANY));
   }
 
-  private static BooksLimits.Retry retry(Section section) {
+  private static BooksLimits.Retry retry(ConfigSection section) {
     return new BooksLimits.Retry(
         millis(section, "pause", 0),
         millis(section, "pause-max", 0),
         millis(section, "elsewhere", 0));
   }
 
-  private static HostTrust.Rules trust(Section section) {
-    return new HostTrust.Rules(
+  private static HostCircuitBreaker.Rules trust(ConfigSection section) {
+    return new HostCircuitBreaker.Rules(
         section.whole("after", 0, 100),
         millis(section, "at-once", 0),
         millis(section, "memory", 100),
@@ -124,7 +124,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
    *
    * @param processes has another name for the time between two reports, which goes first
    */
-  private static GuestsSettings guests(Section section, Section processes) {
+  private static GuestsSettings guests(ConfigSection section, ConfigSection processes) {
     long interval = millis(section, "report-interval", 50);
     long reports =
         processes.isSet("report-every") ? millis(processes, "report-every", 50) : interval;
@@ -143,11 +143,11 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
         millis(section, "base-age", 0));
   }
 
-  private static long millis(Section section, String key, long least) {
+  private static long millis(ConfigSection section, String key, long least) {
     return millis(section, key, least, 1);
   }
 
-  private static long millis(Section section, String key, long least, int mostDays) {
+  private static long millis(ConfigSection section, String key, long least, int mostDays) {
     return section.duration(key, Duration.ofMillis(least), Duration.ofDays(mostDays)).toMillis();
   }
 }

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 /**
  * Puts the settings together: flags win over environment variables ({@code MOSD_...}), those over
  * the file, and the file over {@code reference.conf}. Whatever is wrong is reported to {@link
- * Problems}, all at once, with file and line.
+ * ConfigProblems}, all at once, with file and line.
  */
 public final class SettingsLoader {
   private static final String ROOT = "mosd";
@@ -49,9 +49,9 @@ public final class SettingsLoader {
   private final Map<String, ConfigValue> known = new TreeMap<>();
   private final List<String> noSections = new ArrayList<>();
   private final Map<String, String> environment;
-  private final Problems problems;
+  private final ConfigProblems problems;
 
-  private SettingsLoader(Map<String, String> environment, Problems problems) {
+  private SettingsLoader(Map<String, String> environment, ConfigProblems problems) {
     this.reference = ConfigFactory.defaultReference();
     this.environment = environment;
     this.problems = problems;
@@ -67,20 +67,23 @@ public final class SettingsLoader {
    * @param problems what is wrong goes here; if there are refusals the result must not be used
    */
   public static NodeSettings load(
-      Map<String, Object> flags, Path file, Map<String, String> environment, Problems problems) {
+      Map<String, Object> flags,
+      Path file,
+      Map<String, String> environment,
+      ConfigProblems problems) {
     SettingsLoader loader = new SettingsLoader(environment, problems);
     Config given =
         flagged(flags)
             .withFallback(loader.fromEnvironment())
             .withFallback(file == null ? ConfigFactory.empty() : loader.fromFile(file));
     Config all = given.withFallback(loader.reference);
-    Section mosd = new Section(ROOT, all, loader.reference, problems);
-    return NodeSettings.read(mosd, new Places(environment), given);
+    ConfigSection mosd = new ConfigSection(ROOT, all, loader.reference, problems);
+    return NodeSettings.read(mosd, new DefaultPaths(environment), given);
   }
 
   /** Whether there is a setting of this name, with {@code mosd.} before it. */
   public static boolean isSetting(String key) {
-    return new SettingsLoader(Map.of(), new Problems()).known.containsKey(key);
+    return new SettingsLoader(Map.of(), new ConfigProblems()).known.containsKey(key);
   }
 
   /**
@@ -96,10 +99,10 @@ public final class SettingsLoader {
     if (named != null || !variable.isEmpty()) {
       return named != null ? named : Path.of(variable);
     }
-    Places places = new Places(environment);
+    DefaultPaths places = new DefaultPaths(environment);
     String directory =
         keyDirectory != null ? keyDirectory : environment.getOrDefault("MOSD_KEY_DIR", "");
-    boolean usual = directory.isEmpty() || directory.equals(Section.AUTO);
+    boolean usual = directory.isEmpty() || directory.equals(ConfigSection.AUTO);
     return (usual ? places.keyDirectory() : places.absolute(directory)).resolve(OWN_FILE);
   }
 
@@ -191,7 +194,7 @@ public final class SettingsLoader {
       String sign = Typeset.sign(text.charAt(0));
       if (sign != null) {
         problems.refuse(
-            Problems.place(value.origin()) + ": the value of " + key + " begins with " + sign,
+            ConfigProblems.place(value.origin()) + ": the value of " + key + " begins with " + sign,
             "retype the value with plain ASCII quotes, dashes and spaces");
       }
     }
@@ -203,7 +206,7 @@ public final class SettingsLoader {
     }
     ConfigValue value = config.getValue(oldName);
     problems.warn(
-        Problems.place(value.origin()) + ": " + oldName + " has been renamed to " + newName,
+        ConfigProblems.place(value.origin()) + ": " + oldName + " has been renamed to " + newName,
         "use the new name; the old one still works");
     Config without = config.withoutPath(oldName);
     return without.hasPath(newName) ? without : without.withValue(newName, value);
@@ -221,7 +224,7 @@ public final class SettingsLoader {
         checkKnown(key + ".", inner);
       } else if (section) {
         problems.refuse(
-            Problems.place(value.origin())
+            ConfigProblems.place(value.origin())
                 + ": "
                 + key
                 + " is a section and cannot be set to a value",
@@ -229,7 +232,7 @@ public final class SettingsLoader {
         noSections.add(key);
       } else {
         problems.refuse(
-            Problems.place(value.origin()) + ": no such setting: " + key,
+            ConfigProblems.place(value.origin()) + ": no such setting: " + key,
             Nearest.hint(key, known.keySet()));
       }
     }

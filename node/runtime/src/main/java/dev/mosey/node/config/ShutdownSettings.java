@@ -13,7 +13,7 @@ import java.time.Duration;
  */
 public record ShutdownSettings(
     Duration drain, Duration interrupt, Duration handOver, Duration succession, Duration leave) {
-  static ShutdownSettings read(Section section) {
+  static ShutdownSettings read(ConfigSection section) {
     Duration hour = Duration.ofHours(1);
     return new ShutdownSettings(
         section.duration("drain", Duration.ZERO, hour.multipliedBy(24)),

@@ -1,6 +1,6 @@
 package dev.mosey.node.config;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import java.time.Duration;
 
 /**
@@ -16,7 +16,7 @@ import java.time.Duration;
  * @param haltCount before which of them, from 1
  */
 public record UnsafeSettings(
-    Rules rules,
+    SafetyRules rules,
     boolean sync,
     boolean cutBack,
     double disorder,
@@ -27,12 +27,16 @@ public record UnsafeSettings(
 
   /** Whether a promise is taken back, or trouble brought about. */
   public boolean isOn() {
-    return !rules.equals(Rules.SAFE) || !sync || !cutBack || disorder > 0 || !haltAt.isEmpty();
+    return !rules.equals(SafetyRules.SAFE)
+        || !sync
+        || !cutBack
+        || disorder > 0
+        || !haltAt.isEmpty();
   }
 
-  static UnsafeSettings read(Section section) {
+  static UnsafeSettings read(ConfigSection section) {
     return new UnsafeSettings(
-        section.flag("leases") ? Rules.SAFE : new Rules(false, true, false),
+        section.flag("leases") ? SafetyRules.SAFE : new SafetyRules(false, true, false),
         section.flag("sync"),
         section.flag("cut-back"),
         section.number("disorder", 0, 1),

@@ -1,15 +1,15 @@
 package dev.mosey.node.gateway;
 
-import static dev.mosey.policy.right.Right.ADMINISTRATOR;
-import static dev.mosey.policy.right.Right.KNOWN;
-import static dev.mosey.policy.right.Right.OWNER;
-import static dev.mosey.policy.right.Right.SELF;
+import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
+import static dev.mosey.policy.right.Permission.KNOWN;
+import static dev.mosey.policy.right.Permission.OWNER;
+import static dev.mosey.policy.right.Permission.SELF;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.policy.right.Person;
-import dev.mosey.policy.right.Right;
-import dev.mosey.policy.right.Rights;
+import dev.mosey.policy.right.AccessPolicy;
+import dev.mosey.policy.right.Permission;
+import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
@@ -24,13 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Lets what people ask pass, or says why not, in a cluster that several share. {@link Rights}
+ * Lets what people ask pass, or says why not, in a cluster that several share. {@link AccessPolicy}
  * decides; here is found out whose a job or a machine is. That is done once, where a request comes
  * in: what nodes ask each other has passed already.
  */
 final class AccessCheck {
   /** What each entry of the interface needs; one that is not here is refused. */
-  static final Map<String, Right> NEEDED =
+  static final Map<String, Permission> NEEDED =
       Map.ofEntries(
           Map.entry("GET jobs", KNOWN),
           Map.entry("GET jobs/last", KNOWN),
@@ -139,7 +139,7 @@ final class AccessCheck {
   }
 
   /** Answers what somebody asks, as far as they may know it. */
-  CompletableFuture<ApiResponse> handle(Asker who, ApiRequest request) {
+  CompletableFuture<ApiResponse> handle(Requester who, ApiRequest request) {
     if (who.person().holdsKey()) {
       return api.handle(request).thenCompose(answer -> audit.written(who, request, answer));
     }
@@ -152,7 +152,7 @@ final class AccessCheck {
   }
 
   /** The same for a stream, which is served elsewhere: the request as it may go on. */
-  CompletableFuture<ApiRequest> open(Asker who, ApiRequest request) {
+  CompletableFuture<ApiRequest> open(Requester who, ApiRequest request) {
     return CompletableFuture.completedFuture(request)
         .thenCompose(asked -> admit(who, asked))
         .handle(
@@ -179,15 +179,15 @@ final class AccessCheck {
    *
    * @param request with ids, not numbers
    */
-  private CompletableFuture<ApiRequest> admit(Asker asker, ApiRequest request) {
-    Person who = asker.person();
+  private CompletableFuture<ApiRequest> admit(Requester asker, ApiRequest request) {
+    Principal who = asker.person();
     Optional<Api.Entry> found = api.entry(request);
     if (who.holdsKey() || found.isEmpty()) {
       return CompletableFuture.completedFuture(request); // where nothing is, that is said later
     }
     String entry = found.get().name();
     List<String> about = found.get().captures();
-    Right needed = NEEDED.get(entry);
+    Permission needed = NEEDED.get(entry);
     if (needed == null) {
       throw denied("this request is not available to users of a shared cluster");
     }
@@ -202,24 +202,24 @@ final class AccessCheck {
   }
 
   private static CompletableFuture<ApiRequest> allowed(
-      Person who, Right needed, ApiRequest request, String what, List<String> owners) {
-    Rights.refusal(who, needed, what, owners).ifPresent(AccessCheck::refuse);
+      Principal who, Permission needed, ApiRequest request, String what, List<String> owners) {
+    AccessPolicy.refusal(who, needed, what, owners).ifPresent(AccessCheck::refuse);
     return CompletableFuture.completedFuture(request);
   }
 
   private CompletableFuture<ApiRequest> ofJob(
-      Asker asker, Right needed, ApiRequest request, String id) {
-    Person who = asker.person();
+      Requester asker, Permission needed, ApiRequest request, String id) {
+    Principal who = asker.person();
     if (request.path().getLast().equals("priority")) {
       Integer priority = request.json(JobsApi.Body.Priority.class).priority();
-      Rights.refusedPriority(who, priority).ifPresent(AccessCheck::refuse);
+      AccessPolicy.refusedPriority(who, priority).ifPresent(AccessCheck::refuse);
     }
     return owned(id)
         .thenCompose(
             job -> {
-              List<String> owner = Rights.owners(job.user());
+              List<String> owner = AccessPolicy.owners(job.user());
               boolean isLeft = request.path().getLast().equals("migrate") && job.host() != null;
-              boolean may = Rights.refusal(who, needed, id, owner).isEmpty();
+              boolean may = AccessPolicy.refusal(who, needed, id, owner).isEmpty();
               if (may && isLookedInto(who, request, owner)) {
                 return audit
                     .write(asker, request, ApiResponse.ok(Map.of()))
@@ -233,12 +233,13 @@ final class AccessCheck {
               }
               return ownerOf(NodeName.of(job.host()))
                   .thenCompose(
-                      host -> allowed(who, needed, request, id, Rights.owners(job.user(), host)));
+                      host ->
+                          allowed(who, needed, request, id, AccessPolicy.owners(job.user(), host)));
             });
   }
 
   /** Whether somebody begins to read what is another's. */
-  private static boolean isLookedInto(Person who, ApiRequest request, List<String> owner) {
+  private static boolean isLookedInto(Principal who, ApiRequest request, List<String> owner) {
     return request.method().equals("GET")
         && !owner.contains(who.user())
         && request.text("offset").orElse("0").equals("0");
@@ -246,7 +247,7 @@ final class AccessCheck {
 
   /** What is not there now may be somebody's in a moment: nothing about it goes on. */
   private CompletableFuture<JobView> owned(String id) {
-    Selection selection = Selection.parse(id);
+    TaskSelection selection = TaskSelection.parse(id);
     return jobs.apply(selection.job().process(ProcessId.SINGLE))
         .thenApply(
             found ->
@@ -259,13 +260,14 @@ final class AccessCheck {
   }
 
   private CompletableFuture<ApiRequest> machine(
-      Person who, ApiRequest request, List<String> about) {
+      Principal who, ApiRequest request, List<String> about) {
     if (who.administrator() || !OWN_MACHINE.contains(about.getLast())) {
       return allowed(who, ADMINISTRATOR, request, "", List.of());
     }
     NodeName node = NodeName.of(about.getFirst());
     return ownerOf(node)
-        .thenCompose(owner -> allowed(who, OWNER, request, node.value(), Rights.owners(owner)));
+        .thenCompose(
+            owner -> allowed(who, OWNER, request, node.value(), AccessPolicy.owners(owner)));
   }
 
   private CompletableFuture<String> ownerOf(NodeName node) {
@@ -283,10 +285,10 @@ final class AccessCheck {
    * turn, unless an administrator wants it; and the key by which a repeated request is known is
    * each one's own, so that nobody can use up another's.
    */
-  private CompletableFuture<ApiRequest> submit(Person who, ApiRequest request) {
+  private CompletableFuture<ApiRequest> submit(Principal who, ApiRequest request) {
     SubmitRequest wanted = request.json(SubmitRequest.class);
-    Rights.refusedName(who, wanted.user()).ifPresent(AccessCheck::refuse);
-    Rights.refusedPriority(who, wanted.priority()).ifPresent(AccessCheck::refuse);
+    AccessPolicy.refusedName(who, wanted.user()).ifPresent(AccessCheck::refuse);
+    AccessPolicy.refusedPriority(who, wanted.priority()).ifPresent(AccessCheck::refuse);
     ObjectNode body = request.json(ObjectNode.class);
     body.remove("user");
     if (!who.administrator() && body.path("attached") instanceof ObjectNode attached) {
@@ -305,11 +307,11 @@ final class AccessCheck {
         ? CompletableFuture.completedFuture(own)
         : owned(beside.toString())
             .thenCompose(
-                job -> allowed(who, SELF, own, beside.toString(), Rights.owners(job.user())));
+                job -> allowed(who, SELF, own, beside.toString(), AccessPolicy.owners(job.user())));
   }
 
   /** The last job of everybody together would hardly ever be the one that is meant. */
-  private CompletableFuture<ApiResponse> last(Person who, ApiRequest request) {
+  private CompletableFuture<ApiResponse> last(Principal who, ApiRequest request) {
     ApiRequest list =
         request
             .at(List.of("jobs"))
@@ -336,7 +338,7 @@ final class AccessCheck {
             });
   }
 
-  private ApiResponse seen(Person who, ApiRequest request, ApiResponse answer) {
+  private ApiResponse seen(Principal who, ApiRequest request, ApiResponse answer) {
     boolean hasJobs =
         answer.status() == 200
             && api.entry(request).filter(entry -> WITH_JOBS.contains(entry.name())).isPresent();
@@ -353,7 +355,7 @@ final class AccessCheck {
   }
 
   /** Leaves out what a job has that is private, unless it is this one's own. */
-  static void cut(Person who, JsonNode job) {
+  static void cut(Principal who, JsonNode job) {
     if (!(job instanceof ObjectNode fields) || who.user().equals(job.path("user").asText())) {
       return;
     }

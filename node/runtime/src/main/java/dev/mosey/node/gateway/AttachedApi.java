@@ -73,7 +73,7 @@ final class AttachedApi {
    * @param reachable the nodes that answer now, this one among them
    */
   AttachedApi(
-      Asking asking,
+      ActorQueries asking,
       Api api,
       Function<ProcessId, CompletableFuture<Optional<JobView>>> jobs,
       AttachedStreams streams,

@@ -101,7 +101,7 @@ final class AuditLog {
   }
 
   /** The answer, once it is written down that it was given, if that is of interest. */
-  CompletableFuture<ApiResponse> written(Asker who, ApiRequest request, ApiResponse answer) {
+  CompletableFuture<ApiResponse> written(Requester who, ApiRequest request, ApiResponse answer) {
     boolean changes = !request.method().equals("GET");
     return changes || answer.status() == 403
         ? write(who, request, answer).thenApply(done -> answer)
@@ -109,7 +109,7 @@ final class AuditLog {
   }
 
   /** Writes down what somebody has asked. */
-  CompletableFuture<Void> write(Asker who, ApiRequest request, ApiResponse answer) {
+  CompletableFuture<Void> write(Requester who, ApiRequest request, ApiResponse answer) {
     if (directory == null) {
       return CompletableFuture.completedFuture(null);
     }

@@ -31,7 +31,7 @@ final class ClusterFeed {
   private static final int ITEMS_MAX = 200;
 
   /** So many bytes of events go into one answer between nodes. */
-  private static final int ANSWER_BYTES = Federation.BODY_BYTES_MAX / 2;
+  private static final int ANSWER_BYTES = PeerGateways.BODY_BYTES_MAX / 2;
 
   /**
    * A part of a node's own events.

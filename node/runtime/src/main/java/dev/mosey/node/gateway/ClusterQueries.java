@@ -40,7 +40,7 @@ final class ClusterQueries {
 
   private final NodeName self;
   private final Supplier<MembershipView> cluster;
-  private final Federation federation;
+  private final PeerGateways federation;
   private final Function<NodeName, CompletableFuture<Long>> waitingAt;
 
   /**
@@ -51,7 +51,7 @@ final class ClusterQueries {
   ClusterQueries(
       NodeName self,
       Supplier<MembershipView> cluster,
-      Federation federation,
+      PeerGateways federation,
       Function<NodeName, CompletableFuture<Long>> waitingAt) {
     this.self = self;
     this.cluster = cluster;
@@ -285,7 +285,7 @@ final class ClusterQueries {
         .call(node, from, Duration.ZERO)
         .thenCompose(
             answer -> {
-              if (atOnce > 1 && Federation.isTooLarge(answer)) {
+              if (atOnce > 1 && PeerGateways.isTooLarge(answer)) {
                 return rows(node, request, query, found, atOnce / 2);
               }
               if (answer.status() != 200) {
@@ -379,7 +379,7 @@ final class ClusterQueries {
     Set<String> notes = new ConcurrentSkipListSet<>();
     List<CompletableFuture<Optional<JobView>>> found = new ArrayList<>();
     for (String id : ids) {
-      NodeName home = Selection.parse(id).job().home();
+      NodeName home = TaskSelection.parse(id).job().home();
       found.add(
           CompletableFuture.completedFuture(id)
               .thenCompose(one)

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway;
 
-import dev.mosey.node.gateway.NamedFiles.Named;
+import dev.mosey.node.gateway.MatchingFiles.Named;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -33,7 +33,7 @@ final class FinishedFiles {
    *
    * @param known as they were when they were given out: left out
    */
-  static Set<Named> of(NamedFiles files, Set<Named> known, Instant now) throws IOException {
+  static Set<Named> of(MatchingFiles files, Set<Named> known, Instant now) throws IOException {
     Map<Object, Named> quiet = files.users().as(files.user(), () -> quiet(files, known, now));
     if (!quiet.isEmpty()) {
       leaveOutWhatIsWritten(quiet);
@@ -41,7 +41,7 @@ final class FinishedFiles {
     return Set.copyOf(quiet.values());
   }
 
-  private static Map<Object, Named> quiet(NamedFiles files, Set<Named> known, Instant now)
+  private static Map<Object, Named> quiet(MatchingFiles files, Set<Named> known, Instant now)
       throws IOException {
     Map<Object, Named> quiet = new HashMap<>();
     for (Named each : files.since(Instant.EPOCH)) {

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway;
 
-import dev.mosey.node.cluster.ClusterLife;
+import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.home.BooksCommand;
@@ -24,14 +24,18 @@ final class ForgetNodeApi {
   private static final ApiResponse NO_NEED = new ApiResponse(409, new byte[0]);
   private static final ApiResponse NOT_KEPT = new ApiResponse(503, new byte[0]);
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final NodeName self;
-  private final ClusterLife cluster;
+  private final ClusterLifecycle cluster;
   private final JobsApi jobs;
   private final ClusterQueries everywhere;
 
   ForgetNodeApi(
-      Asking asking, NodeName self, ClusterLife cluster, JobsApi jobs, ClusterQueries everywhere) {
+      ActorQueries asking,
+      NodeName self,
+      ClusterLifecycle cluster,
+      JobsApi jobs,
+      ClusterQueries everywhere) {
     this.asking = asking;
     this.self = self;
     this.cluster = cluster;

@@ -34,11 +34,11 @@ final class FreezeApi {
   private static final int NOT_YET = 409;
   private static final double MIB = 1 << 20;
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final JobReader reader;
   private final ProcessFollower changes;
 
-  FreezeApi(Asking asking, JobReader reader) {
+  FreezeApi(ActorQueries asking, JobReader reader) {
     this.asking = asking;
     this.reader = reader;
     this.changes = new ProcessFollower(asking);
@@ -47,7 +47,7 @@ final class FreezeApi {
   /** One wish: what is asked for, of which process, and how it was before. */
   private record Wish(
       String word,
-      Selection id,
+      TaskSelection id,
       String text,
       List<Run> tasks,
       boolean waits,
@@ -64,7 +64,8 @@ final class FreezeApi {
   }
 
   /** Carries out one of {@link #WORDS}, at the process's own home. */
-  CompletableFuture<ApiResponse> carryOut(String word, Selection id, String text, boolean waits) {
+  CompletableFuture<ApiResponse> carryOut(
+      String word, TaskSelection id, String text, boolean waits) {
     long begun = System.nanoTime();
     return reader
         .array(id.job())
@@ -129,7 +130,7 @@ final class FreezeApi {
             });
   }
 
-  private CompletableFuture<JobView> look(Selection id, String text) {
+  private CompletableFuture<JobView> look(TaskSelection id, String text) {
     return reader
         .find(id.job(), id.first())
         .thenApply(
@@ -148,7 +149,7 @@ final class FreezeApi {
         System.nanoTime() + patience.toNanos());
   }
 
-  private CompletableFuture<Optional<CheckpointFailure>> failure(Selection id) {
+  private CompletableFuture<Optional<CheckpointFailure>> failure(TaskSelection id) {
     return asking.home(view -> view.checkpointFailure(id.job().number(), id.first()));
   }
 

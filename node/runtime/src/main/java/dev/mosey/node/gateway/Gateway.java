@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.cluster.ClusterKey;
-import dev.mosey.node.cluster.ClusterLife;
-import dev.mosey.node.cluster.Post;
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.config.SharedUsers;
+import dev.mosey.node.cluster.ClusterLifecycle;
+import dev.mosey.node.cluster.Transport;
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.Resumption;
 import dev.mosey.node.files.SubmitterFiles;
@@ -15,8 +15,8 @@ import dev.mosey.node.home.JobHistory;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.LoadMonitor;
-import dev.mosey.node.schedule.Fate;
 import dev.mosey.node.schedule.Scheduler;
+import dev.mosey.node.schedule.TaskOutcome;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.store.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
@@ -69,7 +69,7 @@ public final class Gateway {
   public record Daemon(
       Consumer<Duration> shutDown,
       Consumer<String> restart,
-      Function<String, Optional<Problems>> foresight,
+      Function<String, Optional<ConfigProblems>> foresight,
       Consumer<Path> backup,
       Adoption adoption) {}
 
@@ -142,8 +142,8 @@ public final class Gateway {
    */
   public record Parts(
       Actors actors,
-      Post post,
-      ClusterLife cluster,
+      Transport post,
+      ClusterLifecycle cluster,
       Events events,
       Blobs blobs,
       OutputStore output,
@@ -152,7 +152,7 @@ public final class Gateway {
       boolean keepsBooks,
       FeaturesView.OfNode features,
       ClusterKey key,
-      SharedUsers sharing,
+      MultiUserSettings sharing,
       String owner,
       Set<String> hosts,
       GatewaySettings settings,
@@ -165,7 +165,7 @@ public final class Gateway {
       boolean isDeputy,
       FileService files) {}
 
-  private final Federation federation;
+  private final PeerGateways federation;
   private final ClusterQueries everywhere;
   private final HomeReader reader;
   private final JobsApi jobs;
@@ -182,8 +182,8 @@ public final class Gateway {
   public Gateway(ActorSystem<?> system, Parts parts, Executor blocking) {
     GatewaySettings settings = parts.settings();
     NodeName self = parts.post().self().node();
-    this.federation = new Federation(parts.post(), settings.callTimeout());
-    Asking asking = new Asking(system, parts.actors(), settings.askTimeout());
+    this.federation = new PeerGateways(parts.post(), settings.callTimeout());
+    ActorQueries asking = new ActorQueries(system, parts.actors(), settings.askTimeout());
     this.everywhere =
         new ClusterQueries(
             self,
@@ -192,10 +192,14 @@ public final class Gateway {
             home -> asking.loads(view -> view.waitingAt(home)));
     this.system = system;
     this.reader = new HomeReader(asking, parts.history(), parts.output(), blocking);
-    SumsApi sums = new SumsApi(reader, everywhere, federation);
+    HistoryTotalsApi sums = new HistoryTotalsApi(reader, everywhere, federation);
     this.jobs =
         new JobsApi(
-            asking, reader, everywhere, sums, new WhyFiles(everywhere, parts.files().mounts()));
+            asking,
+            reader,
+            everywhere,
+            sums,
+            new FileAccessExplainer(everywhere, parts.files().mounts()));
     JobNumbers numbers = new JobNumbers(self, everywhere::names, jobs::find);
     api.naming(numbers::named);
     ForgetNodeApi word = new ForgetNodeApi(asking, self, parts.cluster(), jobs, everywhere);
@@ -222,8 +226,8 @@ public final class Gateway {
     new SharesApi(asking, everywhere).register(api);
     new TunesApi(asking).register(api);
     new PartnersApi(asking, self).register(api);
-    UsageCurves usage = new UsageCurves(parts.clock(), parts.data().resolve("usage"));
-    new CurvesApi(asking, usage, parts.clock(), parts.data(), blocking).register(api);
+    TaskUsageHistories usage = new TaskUsageHistories(parts.clock(), parts.data().resolve("usage"));
+    new LoadHistoryApi(asking, usage, parts.clock(), parts.data(), blocking).register(api);
     Path guests = ProcessHost.directory(parts.data(), parts.users());
     new ProcessApi(
             asking, reader, everywhere, usage, guests, parts.users(), parts.blobs(), blocking)
@@ -246,7 +250,8 @@ public final class Gateway {
     this.server = HttpRoutes.of(asking, parts, everywhere, jobs, api, blocking);
   }
 
-  private SubmitApi submitApi(Parts parts, Asking asking, JobNumbers numbers, Executor blocking) {
+  private SubmitApi submitApi(
+      Parts parts, ActorQueries asking, JobNumbers numbers, Executor blocking) {
     GatewaySettings settings = parts.settings();
     return new SubmitApi(
         everywhere.self(),
@@ -274,7 +279,7 @@ public final class Gateway {
         blocking);
   }
 
-  private JobFiles jobFiles(Parts parts, Asking asking, Executor blocking) {
+  private JobFiles jobFiles(Parts parts, ActorQueries asking, Executor blocking) {
     return new SubmitterFiles(
         everywhere.self(),
         directories.verifier(),
@@ -347,13 +352,13 @@ public final class Gateway {
   }
 
   /** Where a process is and whether it has ended; a failure when its home does not answer. */
-  public CompletionStage<Optional<Fate>> fate(ProcessId id) {
+  public CompletionStage<Optional<TaskOutcome>> fate(ProcessId id) {
     return jobs.find(id)
         .thenApply(
             found ->
                 found.map(
                     job ->
-                        new Fate(
+                        new TaskOutcome(
                             job.host() == null ? null : NodeName.of(job.host()),
                             job.ended() == null ? 0 : job.ended().toEpochMilli())));
   }

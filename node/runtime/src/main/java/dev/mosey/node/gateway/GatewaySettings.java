@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import dev.mosey.policy.files.FilesMode;
 import dev.mosey.protocol.job.MoveMode;
 import java.time.Duration;
@@ -51,7 +51,7 @@ public record GatewaySettings(
    * @param bytes of the made-up image
    */
   public record Links(Duration every, Duration pause, int bytes) {
-    static Links read(Section section) {
+    static Links read(ConfigSection section) {
       return new Links(
           section.duration("every", Duration.ZERO, Duration.ofDays(7)),
           section.duration("pause", Duration.ofSeconds(1), Duration.ofHours(24)),
@@ -70,7 +70,7 @@ public record GatewaySettings(
   }
 
   /** Reads {@code mosd.gateway}; what is wrong is told to the section. */
-  public static GatewaySettings read(Section section) {
+  public static GatewaySettings read(ConfigSection section) {
     return new GatewaySettings(
         section.bytes("body-bytes", 4 * 1024, 64 * 1024 * 1024),
         section.duration("body-timeout", Duration.ofMillis(100), Duration.ofMinutes(5)),

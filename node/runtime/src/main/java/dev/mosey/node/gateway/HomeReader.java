@@ -1,16 +1,16 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.home.HistoryRow;
-import dev.mosey.node.home.HistorySums;
+import dev.mosey.node.home.HistoryTotals;
 import dev.mosey.node.home.HomeQuery;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.home.JobHistory;
 import dev.mosey.node.store.OutputStore;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.TaskRuns;
-import dev.mosey.policy.home.WhyWaiting;
+import dev.mosey.policy.home.PendingReason;
+import dev.mosey.policy.home.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -41,12 +41,12 @@ import java.util.function.Function;
 final class HomeReader implements JobReader {
   private static final String HISTORY_PLACE = "h:";
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final JobHistory history;
   private final OutputStore output;
   private final Executor blocking;
 
-  HomeReader(Asking asking, JobHistory history, OutputStore output, Executor blocking) {
+  HomeReader(ActorQueries asking, JobHistory history, OutputStore output, Executor blocking) {
     this.asking = asking;
     this.history = history;
     this.output = output;
@@ -112,7 +112,7 @@ final class HomeReader implements JobReader {
   }
 
   @Override
-  public CompletableFuture<Map<State, TaskRuns>> tasks(JobView array) {
+  public CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array) {
     return asking
         .home(view -> view.tasks(JobId.parse(array.id()).number()))
         .thenApplyAsync(live -> live.orElseGet(() -> history.tasks(array)), blocking);
@@ -179,7 +179,7 @@ final class HomeReader implements JobReader {
         .home(HomeView::unprojected)
         .thenApplyAsync(
             unwritten -> {
-              HistorySums.Part part = history.sums(query, keys, unwritten, after);
+              HistoryTotals.Part part = history.sums(query, keys, unwritten, after);
               String next = part.next().map(job -> Long.toString(job)).orElse(null);
               return new Page<>(part.sums(), next, null, null);
             },
@@ -256,7 +256,7 @@ final class HomeReader implements JobReader {
   private CompletableFuture<WhyView> why(
       JobView view, JobId job, int element, Optional<NodeName> node) {
     record Known(
-        Optional<WhyWaiting> waiting, Optional<HomeView.Loss> loss, Optional<JobSpec> spec) {}
+        Optional<PendingReason> waiting, Optional<HomeView.Loss> loss, Optional<JobSpec> spec) {}
     return asking
         .home(
             home ->
@@ -267,10 +267,11 @@ final class HomeReader implements JobReader {
         .thenCompose(
             known ->
                 candidates(view, job, known.waiting(), known.spec(), node)
-                    .thenApply(nodes -> Why.of(view, known.waiting(), known.loss(), nodes, node))
+                    .thenApply(
+                        nodes -> TaskExplainer.of(view, known.waiting(), known.loss(), nodes, node))
                     .thenApply(
                         why ->
-                            Why.withRemark(
+                            TaskExplainer.withRemark(
                                 why, known.spec().flatMap(DirectoryRules::confinement))));
   }
 
@@ -278,21 +279,21 @@ final class HomeReader implements JobReader {
   private CompletableFuture<List<Candidate>> candidates(
       JobView view,
       JobId job,
-      Optional<WhyWaiting> waiting,
+      Optional<PendingReason> waiting,
       Optional<JobSpec> spec,
       Optional<NodeName> node) {
     boolean queued = waiting.filter(why -> why.cause() == Cause.QUEUED).isPresent();
     if (spec.isEmpty() || (!queued && node.isEmpty())) {
       return CompletableFuture.completedFuture(List.of());
     }
-    Map<NodeName, Reason> refused = waiting.map(WhyWaiting::refused).orElse(Map.of());
+    Map<NodeName, Reason> refused = waiting.map(PendingReason::refused).orElse(Map.of());
     boolean runs = view.host() != null && waiting.isEmpty() && spec.get().movesAsItIs();
     return asking.scheduler(
         known -> {
-          MachineKind needs =
+          MachineCompatibility needs =
               runs
                   ? known.needsAt(NodeName.of(view.host()))
-                  : waiting.map(WhyWaiting::needs).orElse(null);
+                  : waiting.map(PendingReason::needs).orElse(null);
           return known.candidates(job, spec.get(), refused, needs);
         });
   }
@@ -318,7 +319,7 @@ final class HomeReader implements JobReader {
                         .thenApply(
                             why ->
                                 why.stream()
-                                    .map(first -> Why.ofHome(first, queue.figures()))
+                                    .map(first -> TaskExplainer.ofHome(first, queue.figures()))
                                     .toList()));
   }
 }

@@ -2,7 +2,7 @@ package dev.mosey.node.gateway;
 
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.home.Home;
-import dev.mosey.policy.right.Person;
+import dev.mosey.policy.right.Principal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
@@ -29,7 +29,7 @@ final class HttpRoutes {
   private HttpRoutes() {}
 
   static HttpServer of(
-      Asking asking,
+      ActorQueries asking,
       Gateway.Parts parts,
       ClusterQueries everywhere,
       JobsApi jobs,
@@ -45,7 +45,7 @@ final class HttpRoutes {
     return new HttpServer(
         system,
         new HttpServer.Settings(settings.bodyBytesMax(), settings.bodyTimeout()),
-        new Authority(people(parts), parts.sharing().shared(), parts.hosts()),
+        new Authenticator(people(parts), parts.sharing().shared(), parts.hosts()),
         parts.owner(),
         new HttpServer.Routes(
             api,
@@ -60,16 +60,16 @@ final class HttpRoutes {
   }
 
   /** Who has which token. */
-  private static Function<String, Optional<Person>> people(Gateway.Parts parts) {
+  private static Function<String, Optional<Principal>> people(Gateway.Parts parts) {
     return token -> {
       if (parts.key().isToken(token)) {
-        return Optional.of(Person.withKey(parts.owner()));
+        return Optional.of(Principal.withKey(parts.owner()));
       }
       return parts.sharing().shared()
           ? parts
               .key()
               .personOf(token, parts.clock().instant())
-              .map(own -> new Person(own.user(), own.administrator(), false))
+              .map(own -> new Principal(own.user(), own.administrator(), false))
           : Optional.empty();
     };
   }
@@ -91,7 +91,7 @@ final class HttpRoutes {
   }
 
   private static AttachedApi attached(
-      Asking asking, Gateway.Parts parts, ClusterQueries everywhere, JobsApi jobs, Api api) {
+      ActorQueries asking, Gateway.Parts parts, ClusterQueries everywhere, JobsApi jobs, Api api) {
     AttachedApi attached =
         new AttachedApi(
             asking,
@@ -147,7 +147,7 @@ final class HttpRoutes {
                                     METRICS, text.getBytes(StandardCharsets.UTF_8)))));
   }
 
-  private static Health health(Asking asking, Gateway.Parts parts) {
+  private static Health health(ActorQueries asking, Gateway.Parts parts) {
     return new Health(
         new Health.Sources(
             parts.post().self().node(),
@@ -167,7 +167,7 @@ final class HttpRoutes {
     return status.equals("Removed") ? null : status.toLowerCase(Locale.ROOT);
   }
 
-  private static CompletableFuture<Home.Condition> books(Asking asking) {
+  private static CompletableFuture<Home.Condition> books(ActorQueries asking) {
     return asking.within(INSPECT_PATIENCE).ask(asking.actors().home(), Home.Inspect::new);
   }
 }

@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.policy.right.Person;
+import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.json.Json;
 import java.io.ByteArrayOutputStream;
@@ -98,12 +98,16 @@ final class HttpServer {
 
   private final ActorSystem<?> system;
   private final Settings settings;
-  private final Authority authority;
+  private final Authenticator authority;
   private final String owner;
   private final Routes routes;
 
   HttpServer(
-      ActorSystem<?> system, Settings settings, Authority authority, String owner, Routes routes) {
+      ActorSystem<?> system,
+      Settings settings,
+      Authenticator authority,
+      String owner,
+      Routes routes) {
     this.system = system;
     this.settings = settings;
     this.authority = authority;
@@ -143,7 +147,7 @@ final class HttpServer {
   private CompletionStage<HttpResponse> route(HttpRequest request) throws Exception {
     String path = request.getUri().path();
     String method = request.method().value();
-    Optional<Person> known =
+    Optional<Principal> known =
         authority.admit(
             method,
             path,
@@ -168,8 +172,8 @@ final class HttpServer {
     if (!path.startsWith(PREFIX + "/")) {
       throw nothing(path);
     }
-    Person person = speaker(known.orElseThrow(), word(request, "Mosey-User"));
-    Asker who = new Asker(person, from(request));
+    Principal person = speaker(known.orElseThrow(), word(request, "Mosey-User"));
+    Requester who = new Requester(person, from(request));
     if (path.equals(PREFIX + "/blobs") || path.startsWith(PREFIX + "/blobs/")) {
       return routes.uploads().serve(request, path.substring(PREFIX.length()));
     }
@@ -194,8 +198,8 @@ final class HttpServer {
   }
 
   /** Who has the cluster's key may speak for anybody; all others are who they are. */
-  private Person speaker(Person known, String named) {
-    return known.holdsKey() ? Person.withKey(named == null ? owner : named) : known;
+  private Principal speaker(Principal known, String named) {
+    return known.holdsKey() ? Principal.withKey(named == null ? owner : named) : known;
   }
 
   private boolean mayBeLarge(HttpRequest request) {
@@ -205,7 +209,7 @@ final class HttpServer {
   }
 
   private CompletionStage<HttpResponse> submit(
-      Asker who, HttpRequest request, String path, LongSubmit.Taken taken) {
+      Requester who, HttpRequest request, String path, StreamingSubmit.Taken taken) {
     if (taken == null) {
       throw tooLarge();
     }
@@ -289,7 +293,7 @@ final class HttpServer {
         .orElse("unknown");
   }
 
-  private ApiRequest parse(Asker who, HttpRequest request, String path, byte[] body) {
+  private ApiRequest parse(Requester who, HttpRequest request, String path, byte[] body) {
     String query = request.getUri().rawQueryString().map(q -> "?" + q).orElse("");
     String raw = request.getUri().getPathString();
     String target = (raw.startsWith(PREFIX) ? raw : path).substring(PREFIX.length()) + query;
@@ -322,7 +326,7 @@ final class HttpServer {
         "no such route: " + path, "see GET " + PREFIX + "/openapi.json for the list of routes");
   }
 
-  private CompletionStage<HttpResponse> answer(Asker who, ApiRequest request) {
+  private CompletionStage<HttpResponse> answer(Requester who, ApiRequest request) {
     if (request.path().stream().findFirst().filter("local"::equals).isPresent()) {
       // That is for other nodes' calls alone, however it is spelt.
       throw nothing(PREFIX + "/" + String.join("/", request.path()));
@@ -337,7 +341,7 @@ final class HttpServer {
             response -> output && response.status() == 200 ? output(response) : json(response));
   }
 
-  private CompletableFuture<ApiResponse> handle(Asker who, ApiRequest request) {
+  private CompletableFuture<ApiResponse> handle(Requester who, ApiRequest request) {
     return routes.timer().time(request, () -> routes.access().handle(who, request));
   }
 

@@ -2,7 +2,7 @@ package dev.mosey.node.gateway;
 
 import dev.mosey.node.home.HomeQuery;
 import dev.mosey.node.home.JobHistory;
-import dev.mosey.policy.home.TaskRuns;
+import dev.mosey.policy.home.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -31,7 +31,7 @@ interface JobReader {
   CompletableFuture<Optional<ArraySpec>> array(JobId job);
 
   /** The tasks of an array of this home by their states. */
-  CompletableFuture<Map<State, TaskRuns>> tasks(JobView array);
+  CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array);
 
   /**
    * A page of the jobs of this home: what lives, then, when wanted, what has ended; or that alone.

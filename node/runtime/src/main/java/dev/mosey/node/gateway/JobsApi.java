@@ -50,23 +50,27 @@ final class JobsApi {
     "brief"
   };
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final ProcessFollower changes;
   private final JobReader reader;
   private final ClusterQueries everywhere;
-  private final SumsApi sums;
-  private final WhyMoved whyMoved;
-  private final WhyFiles whyFiles;
+  private final HistoryTotalsApi sums;
+  private final MigrationExplainer whyMoved;
+  private final FileAccessExplainer whyFiles;
 
   JobsApi(
-      Asking asking, JobReader reader, ClusterQueries everywhere, SumsApi sums, WhyFiles whyFiles) {
+      ActorQueries asking,
+      JobReader reader,
+      ClusterQueries everywhere,
+      HistoryTotalsApi sums,
+      FileAccessExplainer whyFiles) {
     this.sums = sums;
     this.asking = asking;
     this.changes = new ProcessFollower(asking);
     this.reader = reader;
     this.everywhere = everywhere;
     this.whyFiles = whyFiles;
-    this.whyMoved = new WhyMoved(asking, everywhere);
+    this.whyMoved = new MigrationExplainer(asking, everywhere);
   }
 
   /** Adds the entries of the table. */
@@ -129,9 +133,9 @@ final class JobsApi {
   }
 
   private Api.Handler about(
-      BiFunction<ApiRequest, Selection, CompletableFuture<ApiResponse>> local) {
+      BiFunction<ApiRequest, TaskSelection, CompletableFuture<ApiResponse>> local) {
     return (request, captures) -> {
-      Selection id = Selection.parse(captures.getFirst());
+      TaskSelection id = TaskSelection.parse(captures.getFirst());
       NodeName owner = id.job().home();
       return everywhere.isSelf(owner)
           ? local.apply(request, id)
@@ -213,7 +217,7 @@ final class JobsApi {
   }
 
   private CompletableFuture<Optional<JobView>> one(String text) {
-    Selection id = Selection.parse(text);
+    TaskSelection id = TaskSelection.parse(text);
     if (everywhere.isSelf(id.job().home())) {
       return reader.find(id.job(), id.first());
     }
@@ -234,19 +238,19 @@ final class JobsApi {
                                 "run 'mosq listall' to see the jobs of all nodes"))));
   }
 
-  private CompletableFuture<ApiResponse> show(Selection id) {
+  private CompletableFuture<ApiResponse> show(TaskSelection id) {
     return job(id).thenApply(ApiResponse::ok);
   }
 
-  private CompletableFuture<JobView> job(Selection id) {
+  private CompletableFuture<JobView> job(TaskSelection id) {
     return reader
         .find(id.job(), id.first())
         .thenApply(found -> found.orElseThrow(() -> unknown(id)));
   }
 
-  private CompletableFuture<ApiResponse> elements(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> elements(ApiRequest request, TaskSelection id) {
     int after = (int) request.number("after", 0, 0, Integer.MAX_VALUE);
-    return job(new Selection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
+    return job(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
         .thenCompose(
             job -> {
               if (job.array() == null) {
@@ -256,18 +260,18 @@ final class JobsApi {
               ArraySpec array = ArraySpec.parse(job.array());
               return reader
                   .tasks(job)
-                  .thenApply(tasks -> ApiResponse.ok(ElementRange.page(array, tasks, after)));
+                  .thenApply(tasks -> ApiResponse.ok(TaskRange.page(array, tasks, after)));
             });
   }
 
-  private static ApiException unknown(Selection id) {
+  private static ApiException unknown(TaskSelection id) {
     String text = id.isWholeJob() ? id.job().toString() : id.process().toString();
     return ApiException.notFound(
         "no such job: " + text,
         "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
-  private CompletableFuture<ApiResponse> cancel(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> cancel(ApiRequest request, TaskSelection id) {
     boolean waitingOnly =
         request.body().length > 0
             && Boolean.TRUE.equals(Body.of(request, Body.Cancel.class).waitingOnly());
@@ -280,7 +284,7 @@ final class JobsApi {
                         id.job().number(), runs.orElse(null), request.user(), waitingOnly)));
   }
 
-  private CompletableFuture<ApiResponse> prioritise(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> prioritise(ApiRequest request, TaskSelection id) {
     int priority =
         given(Body.of(request, Body.Priority.class).priority(), "priority", 0, 1_000_000);
     return ask(id, new BooksCommand.Prioritise(id.job().number(), priority));
@@ -299,7 +303,7 @@ final class JobsApi {
     return value;
   }
 
-  private CompletableFuture<ApiResponse> retry(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> retry(ApiRequest request, TaskSelection id) {
     Body.Retry wish =
         request.body().length > 0
             ? Body.of(request, Body.Retry.class)
@@ -315,7 +319,7 @@ final class JobsApi {
                         id.job().number(), runs.orElse(null), failedOnly, running)));
   }
 
-  private CompletableFuture<ApiResponse> signal(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> signal(ApiRequest request, TaskSelection id) {
     int signal = given(Body.of(request, Body.Signal.class).signal(), "signal", 1, SIGNAL_MAX);
     String unique = request.key() == null ? java.util.UUID.randomUUID().toString() : request.key();
     return positions(id)
@@ -326,13 +330,13 @@ final class JobsApi {
                     new BooksCommand.Signal(id.job().number(), runs.orElse(null), signal, unique)));
   }
 
-  private CompletableFuture<Optional<List<Run>>> positions(Selection id) {
+  private CompletableFuture<Optional<List<Run>>> positions(TaskSelection id) {
     return reader
         .array(id.job())
         .thenApply(array -> Optional.ofNullable(id.positions(array.orElse(null))));
   }
 
-  private CompletableFuture<ApiResponse> ask(Selection id, BooksCommand command) {
+  private CompletableFuture<ApiResponse> ask(TaskSelection id, BooksCommand command) {
     return askHome(command).thenCompose(reply -> answer(id, reply));
   }
 
@@ -341,7 +345,7 @@ final class JobsApi {
     return asking.ask(asking.actors().home(), replyTo -> new Home.Ask(command, replyTo));
   }
 
-  private CompletableFuture<ApiResponse> answer(Selection id, BooksReply reply) {
+  private CompletableFuture<ApiResponse> answer(TaskSelection id, BooksReply reply) {
     return switch (reply) {
       case BooksReply.Refused refused -> throw refusal(refused);
       case BooksReply.Done done ->
@@ -375,7 +379,7 @@ final class JobsApi {
         status, refused.code().replace('-', '_'), refused.message(), refused.hint());
   }
 
-  private CompletableFuture<ApiResponse> await(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> await(ApiRequest request, TaskSelection id) {
     long deadline =
         System.nanoTime()
             + Duration.ofSeconds(request.number("timeout", 30, 0, WAIT_MAX.toSeconds())).toNanos();
@@ -387,7 +391,7 @@ final class JobsApi {
   /** A job, and whether it is over: ended, and its output where its user wants it. */
   private record Seen(JobView job, boolean over) {}
 
-  private CompletableFuture<Seen> seen(Selection id) {
+  private CompletableFuture<Seen> seen(TaskSelection id) {
     return job(id)
         .thenCompose(
             job ->
@@ -397,7 +401,7 @@ final class JobsApi {
   }
 
   /** Looks again: what came of the copies is known only now. */
-  private CompletableFuture<Seen> seen(Selection id, boolean over) {
+  private CompletableFuture<Seen> seen(TaskSelection id, boolean over) {
     return job(id).thenApply(job -> new Seen(job, over));
   }
 
@@ -409,7 +413,7 @@ final class JobsApi {
     return request.text("node").map(name -> everywhere.node(NodeName.of(name)).name());
   }
 
-  private CompletableFuture<ApiResponse> why(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> why(ApiRequest request, TaskSelection id) {
     return reader
         .why(id.job(), id.first(), node(request))
         .thenCombine(
@@ -418,7 +422,7 @@ final class JobsApi {
                 whyMoved
                     .complete(
                         why.orElseThrow(() -> unknown(id)), job.orElseThrow(() -> unknown(id)))
-                    .thenCombine(whyFiles.remark(job.orElseThrow()), Why::withRemark))
+                    .thenCombine(whyFiles.remark(job.orElseThrow()), TaskExplainer::withRemark))
         .thenCompose(answer -> answer)
         .thenApply(ApiResponse::ok);
   }
@@ -430,10 +434,10 @@ final class JobsApi {
         .ofAll("/local/why", request.user(), reader.queue(), WhyView[].class)
         .thenCombine(
             asking.loads(view -> List.copyOf(view.reports())),
-            (homes, loads) -> ApiResponse.ok(Why.queue(homes, loads, node)));
+            (homes, loads) -> ApiResponse.ok(TaskExplainer.queue(homes, loads, node)));
   }
 
-  private CompletableFuture<ApiResponse> output(ApiRequest request, Selection id) {
+  private CompletableFuture<ApiResponse> output(ApiRequest request, TaskSelection id) {
     int stream =
         switch (request.text("stream").orElse("stdout")) {
           case "stdout", "1" -> 1;

@@ -3,7 +3,7 @@ package dev.mosey.node.gateway;
 import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.schedule.Scheduler;
-import dev.mosey.policy.balance.Link;
+import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.policy.balance.LinkRefresh;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.api.Page;
@@ -37,7 +37,7 @@ final class LinksApi {
   private static final int ROUND_TRIPS = 5;
   private static final double NANOS = 1e9;
 
-  private final Asking asking;
+  private final ActorQueries asking;
 
   /** Ways in one answer between nodes. */
   private static final int PAGE = 100;
@@ -53,7 +53,7 @@ final class LinksApi {
   private final ReentrantLock one = new ReentrantLock();
 
   LinksApi(
-      Asking asking,
+      ActorQueries asking,
       ClusterQueries everywhere,
       NodeName self,
       LinkProbe probe,
@@ -153,8 +153,8 @@ final class LinksApi {
       } finally {
         probe.forget(written.blob());
       }
-      Link link =
-          new Link(
+      LinkMeasurement link =
+          new LinkMeasurement(
               roundTrip,
               taken.startSeconds(),
               settings.bytes() / written.seconds(),

@@ -16,7 +16,7 @@ final class Metrics {
   /** A scraper waits no longer than some seconds, and rather has a part than nothing. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final Gateway.Parts parts;
   private final Api api;
   private final RequestTimer requests;
@@ -26,7 +26,7 @@ final class Metrics {
 
   /** {@code more} are figures that are at hand. */
   Metrics(
-      Asking asking,
+      ActorQueries asking,
       Gateway.Parts parts,
       Api api,
       RequestTimer requests,

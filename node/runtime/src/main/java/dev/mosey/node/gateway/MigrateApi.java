@@ -47,7 +47,7 @@ final class MigrateApi {
   /** What came of a try, and which incarnation was to move. */
   private record Attempt(ApiResponse answer, int incarnation) {}
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final NodeName self;
   private final JobReader reader;
   private final ClusterQueries everywhere;
@@ -56,7 +56,7 @@ final class MigrateApi {
   private final FreezeApi freezing;
 
   MigrateApi(
-      Asking asking,
+      ActorQueries asking,
       NodeName self,
       JobReader reader,
       ClusterQueries everywhere,
@@ -80,7 +80,7 @@ final class MigrateApi {
   }
 
   private CompletableFuture<ApiResponse> migrate(ApiRequest request, String text) {
-    Selection id = Selection.parse(text);
+    TaskSelection id = TaskSelection.parse(text);
     Wish wish = request.json(Wish.class);
     check(wish);
     if (!everywhere.isSelf(id.job().home())) {
@@ -106,7 +106,7 @@ final class MigrateApi {
   }
 
   /** The answer to a move that its host has handed over, once the process runs again. */
-  private CompletableFuture<ApiResponse> arrived(Selection id, String text, Attempt moved) {
+  private CompletableFuture<ApiResponse> arrived(TaskSelection id, String text, Attempt moved) {
     String to = Json.parse(moved.answer().body(), MigrateResult.class).to();
     return settled(
             id,
@@ -128,7 +128,7 @@ final class MigrateApi {
   }
 
   /** One try, where it is now. */
-  private CompletableFuture<Attempt> attempt(ApiRequest request, Selection id, String text) {
+  private CompletableFuture<Attempt> attempt(ApiRequest request, TaskSelection id, String text) {
     return settled(id, text, job -> !mayBeginInAMoment(job))
         .thenCompose(
             job -> {
@@ -212,7 +212,8 @@ final class MigrateApi {
   }
 
   /** The process once it is not on its way any more, and as wanted. */
-  private CompletableFuture<JobView> settled(Selection id, String text, Predicate<JobView> wanted) {
+  private CompletableFuture<JobView> settled(
+      TaskSelection id, String text, Predicate<JobView> wanted) {
     return changes.until(
         id.process(),
         () ->

@@ -16,10 +16,10 @@ final class MovesApi {
   private static final int LIMIT_MAX = 1000;
   private static final int ROWS_PER_CALL = 100;
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final ClusterQueries everywhere;
 
-  MovesApi(Asking asking, ClusterQueries everywhere) {
+  MovesApi(ActorQueries asking, ClusterQueries everywhere) {
     this.asking = asking;
     this.everywhere = everywhere;
   }

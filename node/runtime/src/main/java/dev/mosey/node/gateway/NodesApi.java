@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway;
 
 import dev.mosey.node.cluster.MembershipView;
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NetworkSettings;
-import dev.mosey.node.config.Problems;
 import dev.mosey.node.home.HomeView;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.load.LoadView;
@@ -10,7 +10,7 @@ import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.files.DirectoryRules;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.place.BestNodes;
 import dev.mosey.protocol.api.FeaturesView;
 import dev.mosey.protocol.api.NodeView;
@@ -65,14 +65,14 @@ final class NodesApi {
   private record Own(String url, BooksId books) {}
 
   private volatile Own own = new Own(null, null);
-  private final Asking asking;
+  private final ActorQueries asking;
   private final Parts parts;
   private final ForgetNodeApi word;
   private final ClusterQueries everywhere;
   private final Executor blocking;
 
   NodesApi(
-      Asking asking,
+      ActorQueries asking,
       Parts parts,
       ForgetNodeApi word,
       ClusterQueries everywhere,
@@ -297,9 +297,10 @@ final class NodesApi {
     return CompletableFuture.supplyAsync(() -> parts.daemon().foresight().apply(host), blocking)
         .thenCompose(
             foreseen -> {
-              List<Problems.Problem> refusals = foreseen.map(Problems::refusals).orElse(List.of());
+              List<ConfigProblems.Problem> refusals =
+                  foreseen.map(ConfigProblems::refusals).orElse(List.of());
               if (!refusals.isEmpty()) {
-                Problems.Problem first = refusals.getFirst();
+                ConfigProblems.Problem first = refusals.getFirst();
                 throw ApiException.refused(
                     "not restarting "
                         + parts.self()

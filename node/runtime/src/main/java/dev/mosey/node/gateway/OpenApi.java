@@ -58,7 +58,7 @@ final class OpenApi {
    * {@code METHOD path} with {@code *} for a variable segment. Blocks for moments.
    */
   static ApiResponse describe(List<String> entries, Function<String, Set<String>> parameters) {
-    Shapes shapes = Shapes.load();
+    RouteSchemas shapes = RouteSchemas.load();
     Map<String, Object> paths = new TreeMap<>();
     for (String entry : entries) {
       String[] parts = entry.split(" ");

@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
  * pool. They are kept and spread with the tunes.
  */
 final class PartnersApi {
-  private final Asking asking;
+  private final ActorQueries asking;
   private final NodeName self;
 
-  PartnersApi(Asking asking, NodeName self) {
+  PartnersApi(ActorQueries asking, NodeName self) {
     this.asking = asking;
     this.self = self;
   }

@@ -49,21 +49,22 @@ final class ProcessApi {
   /** Of so many images it is remembered what was in them, and in those before. */
   private static final int GIVEN_MOST = 1_000;
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final JobReader reader;
   private final ClusterQueries everywhere;
-  private final UsageCurves usage;
+  private final TaskUsageHistories usage;
   private final Path guests;
   private final Users users;
   private final Gateway.Blobs blobs;
   private final Executor blocking;
-  private final Map<String, Set<NamedFiles.Named>> given =
+  private final Map<String, Set<MatchingFiles.Named>> given =
       Collections.synchronizedMap(
           new LinkedHashMap<>() {
             private static final long serialVersionUID = 1L;
 
             @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Set<NamedFiles.Named>> eldest) {
+            protected boolean removeEldestEntry(
+                Map.Entry<String, Set<MatchingFiles.Named>> eldest) {
               return size() > GIVEN_MOST;
             }
           });
@@ -75,10 +76,10 @@ final class ProcessApi {
    * @param users with whose rights they are read
    */
   ProcessApi(
-      Asking asking,
+      ActorQueries asking,
       JobReader reader,
       ClusterQueries everywhere,
-      UsageCurves usage,
+      TaskUsageHistories usage,
       Path guests,
       Users users,
       Gateway.Blobs blobs,
@@ -177,11 +178,11 @@ final class ProcessApi {
             blocking);
   }
 
-  private Blob pack(NamedFiles files, String after) {
+  private Blob pack(MatchingFiles files, String after) {
     String user = files.user();
     try {
-      Set<NamedFiles.Named> known = given.getOrDefault(after, Set.of());
-      Set<NamedFiles.Named> finished = FinishedFiles.of(files, known, Instant.now());
+      Set<MatchingFiles.Named> known = given.getOrDefault(after, Set.of());
+      Set<MatchingFiles.Named> finished = FinishedFiles.of(files, known, Instant.now());
       if (finished.isEmpty()) {
         return null;
       }
@@ -190,7 +191,7 @@ final class ProcessApi {
       InputStream packing = users.as(user, () -> DirectoryImage.pack(named, blobs.files()));
       try (InputStream image = users.reading(user, packing)) {
         Blob packed = blobs.here().put(image);
-        Set<NamedFiles.Named> all = new HashSet<>(known);
+        Set<MatchingFiles.Named> all = new HashSet<>(known);
         all.addAll(finished);
         given.put(packed.sha256(), all);
         return packed;
@@ -203,7 +204,7 @@ final class ProcessApi {
   /** Answers where the books of the job are. */
   private CompletableFuture<ApiResponse> atHome(
       ApiRequest request, String text, Function<JobView, CompletableFuture<ApiResponse>> answer) {
-    Selection id = Selection.parse(text);
+    TaskSelection id = TaskSelection.parse(text);
     if (!everywhere.isSelf(id.job().home())) {
       return everywhere.pass(id.job().home(), request, Duration.ZERO);
     }
@@ -243,7 +244,9 @@ final class ProcessApi {
   private ApiResponse broughtHome(ApiRequest request, JobView job) {
     List<String> patterns = job.out() == null ? List.of() : job.out();
     return answer(
-        request, new NamedFiles(users, job.user(), Path.of(job.cwd()), patterns), job.submitted());
+        request,
+        new MatchingFiles(users, job.user(), Path.of(job.cwd()), patterns),
+        job.submitted());
   }
 
   private CompletableFuture<ApiResponse> guestFiles(ApiRequest request, List<String> id) {
@@ -252,9 +255,9 @@ final class ProcessApi {
         .thenApplyAsync(found -> answer(request, found, Instant.EPOCH), blocking);
   }
 
-  private NamedFiles files(GuestView guest) {
+  private MatchingFiles files(GuestView guest) {
     boolean alone = guest.spec().staging() != null;
-    return new NamedFiles(
+    return new MatchingFiles(
         users,
         guest.spec().user(),
         guest.workDirectory(guests),
@@ -262,12 +265,13 @@ final class ProcessApi {
   }
 
   /** Of a guest that has just gone there are none. */
-  private static ApiResponse answer(ApiRequest request, Optional<NamedFiles> files, Instant since) {
-    NamedFiles none = new NamedFiles(Users.ONE, null, Path.of("/"), List.of());
+  private static ApiResponse answer(
+      ApiRequest request, Optional<MatchingFiles> files, Instant since) {
+    MatchingFiles none = new MatchingFiles(Users.ONE, null, Path.of("/"), List.of());
     return answer(request, files.orElse(none), since);
   }
 
-  private static ApiResponse answer(ApiRequest request, NamedFiles files, Instant since) {
+  private static ApiResponse answer(ApiRequest request, MatchingFiles files, Instant since) {
     if (request.path().getLast().equals("file")) {
       String name = request.text("name").orElse("");
       long offset = request.number("offset", 0, 0, Long.MAX_VALUE);
@@ -281,7 +285,7 @@ final class ProcessApi {
                           "the job has no output file '" + name + "'",
                           "only files that match the job's --out patterns are available")));
     }
-    List<NamedFiles.Named> found = files.since(since);
+    List<MatchingFiles.Named> found = files.since(since);
     int older = found.size() - FILES_MOST;
     return ApiResponse.ok(
         new Page<>(

@@ -20,9 +20,9 @@ final class ProcessFollower {
   /** For what changes with time alone, like a host that is silent. */
   private static final long LOOK_AGAIN_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final Asking asking;
+  private final ActorQueries asking;
 
-  ProcessFollower(Asking asking) {
+  ProcessFollower(ActorQueries asking) {
     this.asking = asking;
   }
 

@@ -15,10 +15,10 @@ final class SharesApi {
   /** Users in one answer between nodes. */
   private static final int PAGE = 200;
 
-  private final Asking asking;
+  private final ActorQueries asking;
   private final ClusterQueries everywhere;
 
-  SharesApi(Asking asking, ClusterQueries everywhere) {
+  SharesApi(ActorQueries asking, ClusterQueries everywhere) {
     this.asking = asking;
     this.everywhere = everywhere;
   }

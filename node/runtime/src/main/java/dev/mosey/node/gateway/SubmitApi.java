@@ -5,7 +5,7 @@ import dev.mosey.node.cluster.MembershipView;
 import dev.mosey.policy.files.DirectoryRules;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
-import dev.mosey.policy.place.HomeChoice;
+import dev.mosey.policy.place.HomeSelector;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.JobId;
@@ -296,7 +296,7 @@ final class SubmitApi {
             .filter(node -> node.reachable() && node.keepsBooks())
             .map(MembershipView.Node::name)
             .toList();
-    return HomeChoice.of(homes, key == null ? UUID.randomUUID().toString() : key)
+    return HomeSelector.of(homes, key == null ? UUID.randomUUID().toString() : key)
         .orElseThrow(
             () ->
                 ApiException.refused(

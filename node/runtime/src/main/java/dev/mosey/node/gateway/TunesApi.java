@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 
 /** The tunes: shown, and changed for the whole cluster. */
 final class TunesApi {
-  private final Asking asking;
+  private final ActorQueries asking;
 
-  TunesApi(Asking asking) {
+  TunesApi(ActorQueries asking) {
     this.asking = asking;
   }
 

@@ -68,13 +68,13 @@ final class Uploads {
    *
    * @return null when it is too large all the same
    */
-  CompletionStage<LongSubmit.Taken> submit(HttpRequest request, long bodyBytesMax) {
+  CompletionStage<StreamingSubmit.Taken> submit(HttpRequest request, long bodyBytesMax) {
     HttpServer.unhurried(request);
     InputStream body = HttpServer.input(request, system);
     return CompletableFuture.supplyAsync(
         () -> {
           try (body) {
-            return new LongSubmit(bodyBytesMax, blobs.here()::put).read(body);
+            return new StreamingSubmit(bodyBytesMax, blobs.here()::put).read(body);
           } catch (IOException brokenOff) {
             throw brokenOff(brokenOff);
           }

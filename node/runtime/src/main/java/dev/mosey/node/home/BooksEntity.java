@@ -44,13 +44,16 @@ final class BooksEntity
   record Discard() implements Command {}
 
   private final ActorContext<Command> context;
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final HomeSettings settings;
   private final ActorRef<Home.Command> home;
   private final long historyAt;
 
   private BooksEntity(
-      ActorContext<Command> context, HomeParts parts, ActorRef<Home.Command> home, long historyAt) {
+      ActorContext<Command> context,
+      HomeDependencies parts,
+      ActorRef<Home.Command> home,
+      long historyAt) {
     super(PersistenceId.ofUniqueId("home-" + parts.name()));
     this.context = context;
     this.parts = parts;
@@ -64,7 +67,8 @@ final class BooksEntity
    *
    * @param historyAt how far the history has come when it begins
    */
-  static Behavior<Command> create(HomeParts parts, ActorRef<Home.Command> home, long historyAt) {
+  static Behavior<Command> create(
+      HomeDependencies parts, ActorRef<Home.Command> home, long historyAt) {
     return Behaviors.setup(context -> new BooksEntity(context, parts, home, historyAt));
   }
 

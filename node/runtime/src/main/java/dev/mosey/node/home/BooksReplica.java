@@ -59,7 +59,7 @@ final class BooksReplica {
   }
 
   private final ActorContext<Command> context;
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final List<Command> beforeOpening = new ArrayList<>();
   private List<Watcher> watchers = new ArrayList<>();
   private Books books;
@@ -67,13 +67,13 @@ final class BooksReplica {
   private TreeMap<Long, List<HistoryRow>> unprojected = new TreeMap<>();
   private Map<String, Double> shares = Map.of();
 
-  private BooksReplica(ActorContext<Command> context, HomeParts parts) {
+  private BooksReplica(ActorContext<Command> context, HomeDependencies parts) {
     this.context = context;
     this.parts = parts;
   }
 
   /** Answers nobody before it has been given books. */
-  static Behavior<Command> create(HomeParts parts) {
+  static Behavior<Command> create(HomeDependencies parts) {
     return Behaviors.setup(
         context -> {
           BooksReplica replica = new BooksReplica(context, parts);

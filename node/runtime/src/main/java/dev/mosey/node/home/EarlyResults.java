@@ -31,13 +31,13 @@ final class EarlyResults {
 
   private static final int AT_ONCE = 4;
 
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
   /** A thread for each as long as there is somebody to ask. */
   private final ExecutorService asking;
 
-  EarlyResults(HomeParts parts) {
+  EarlyResults(HomeDependencies parts) {
     this.parts = parts;
     this.asking = parts.users().threads("early-", AT_ONCE);
   }

@@ -2,7 +2,7 @@ package dev.mosey.node.home;
 
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.Effect;
+import dev.mosey.policy.home.HomeEffect;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
@@ -42,16 +42,16 @@ final class EffectRunner {
 
   private record Input(long job, Blob blob) {}
 
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final Consumer<BooksCommand> learnt;
   private final OutputCopies copies;
-  private final GrowingFiles growing;
+  private final SlurmOutputFiles growing;
   private final EarlyResults early;
 
   /** A thread for each as long as there is something to copy. */
   private final ExecutorService copying;
 
-  private final EntryLines lines;
+  private final TaskEntries lines;
   private final JobHistory history;
   private final Set<Fetch> fetching = ConcurrentHashMap.newKeySet();
   private final Set<Input> checking = ConcurrentHashMap.newKeySet();
@@ -60,9 +60,9 @@ final class EffectRunner {
   private long ordersSent;
 
   EffectRunner(
-      HomeParts parts,
+      HomeDependencies parts,
       OutputCopies copies,
-      GrowingFiles growing,
+      SlurmOutputFiles growing,
       EarlyResults early,
       Consumer<BooksCommand> learnt) {
     this.parts = parts;
@@ -71,29 +71,29 @@ final class EffectRunner {
     this.growing = growing;
     this.copying = parts.users().threads("copy-", COPIES_AT_ONCE);
     this.early = early;
-    this.lines = new EntryLines(parts.blobs());
+    this.lines = new TaskEntries(parts.blobs());
     this.history = new JobHistory(parts.history().get(), parts.name());
   }
 
-  void run(Effect effect) {
+  void run(HomeEffect effect) {
     parts.passing().accept(effect);
     switch (effect) {
-      case Effect.SendOrders send -> sendOrders(send);
-      case Effect.FetchImage fetch ->
+      case HomeEffect.SendOrders send -> sendOrders(send);
+      case HomeEffect.FetchImage fetch ->
           fetch(new Fetch(fetch.process(), fetch.incarnation(), fetch.image()));
-      case Effect.Deliver deliver -> deliver(deliver);
-      case Effect.CheckImage(var process, var image) ->
+      case HomeEffect.Deliver deliver -> deliver(deliver);
+      case HomeEffect.CheckImage(var process, var image) ->
           check(
               image.blob(),
               "checkpoint-damaged id=" + process,
               why -> new BooksCommand.ImageDamaged(process, image.blob(), why));
-      case Effect.CheckInputs(var job, var blobs) -> checkInputs(job, blobs);
-      case Effect.AskDependency ask -> asked.add(ask.job());
-      case Effect.TrustChanged changed ->
+      case HomeEffect.CheckInputs(var job, var blobs) -> checkInputs(job, blobs);
+      case HomeEffect.AskDependency ask -> asked.add(ask.job());
+      case HomeEffect.TrustChanged changed ->
           LOG.warn(
               "event=hosts-left-out hosts={}",
               changed.excluded().isEmpty() ? "none" : changed.excluded());
-      case Effect.QueueChanged changed -> {
+      case HomeEffect.QueueChanged changed -> {
         // The home tells its observers.
       }
     }
@@ -158,7 +158,7 @@ final class EffectRunner {
             });
   }
 
-  private void deliver(Effect.Deliver what) {
+  private void deliver(HomeEffect.Deliver what) {
     JobSpec spec = what.spec();
     boolean grows = spec.slurm() != null;
     boolean collected = spec.staging() != null && spec.staging().collected() != null;
@@ -245,7 +245,7 @@ final class EffectRunner {
         image.takenAtMillis());
   }
 
-  private void sendOrders(Effect.SendOrders send) {
+  private void sendOrders(HomeEffect.SendOrders send) {
     int bytesMax = parts.limits().ordersBytesMax();
     for (Orders some : withEntries(send.orders())) {
       for (Orders page : OrderPages.of(some, bytesMax, () -> ++ordersSent)) {
@@ -275,7 +275,7 @@ final class EffectRunner {
       }
       Order.Start start = (Order.Start) order;
       try {
-        EntryLines.Entry entry = lines.of(spec, start.id());
+        TaskEntries.Entry entry = lines.of(spec, start.id());
         if (entry.command() == null) {
           filled.add(with(start, entry.line()));
         } else {

@@ -38,7 +38,7 @@ final class HistoryProjection implements AutoCloseable {
   private final Consumer<String> broken;
   private final BlockingQueue<Batch> queue = new LinkedBlockingQueue<>();
   private final Thread thread;
-  private final Notices notices;
+  private final CompletionNotifier notices;
   private volatile HistoryStore store;
   private volatile boolean closing;
 
@@ -48,13 +48,13 @@ final class HistoryProjection implements AutoCloseable {
    * @param parts of its home
    * @param reached told after each write how far it has come; on the writing thread
    */
-  HistoryProjection(HomeParts parts, LongConsumer reached) {
+  HistoryProjection(HomeDependencies parts, LongConsumer reached) {
     this.stores = parts.history();
     this.copies = new OutputCopies(parts.output(), parts.blobs(), parts.users());
     this.reached = reached;
     this.broken = parts.broken();
     this.store = stores.get();
-    this.notices = new Notices(() -> store, parts.settings().notices(), parts.users());
+    this.notices = new CompletionNotifier(() -> store, parts.settings().notices(), parts.users());
     notices.begin();
     this.thread = Thread.ofPlatform().name("mosey-history").daemon().unstarted(this::run);
     thread.start();

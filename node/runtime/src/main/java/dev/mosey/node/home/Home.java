@@ -27,7 +27,7 @@ public final class Home {
   private Home() {}
 
   /** Opens the books and keeps them until {@link Stop}. */
-  public static Behavior<Command> create(HomeParts parts) {
+  public static Behavior<Command> create(HomeDependencies parts) {
     return HomeActor.create(parts);
   }
 
@@ -127,7 +127,7 @@ public final class Home {
    * @param heads the best of what may start now, in order, bounded
    * @param waiting how many tasks wait in all
    * @param silent hosts whose invitations stand no longer, see {@link
-   *     dev.mosey.policy.home.Effect.QueueChanged}
+   *     dev.mosey.policy.home.HomeEffect.QueueChanged}
    * @param used what users have used here, bounded
    * @param loads what the jobs of users have and want here, bounded; empty while nobody has a limit
    */

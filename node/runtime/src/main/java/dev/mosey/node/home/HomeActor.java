@@ -5,7 +5,7 @@ import dev.mosey.node.metrics.Histogram;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksReply;
-import dev.mosey.policy.home.Effect.QueueChanged;
+import dev.mosey.policy.home.HomeEffect.QueueChanged;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.policy.home.Job;
@@ -68,16 +68,16 @@ final class HomeActor {
 
   private final ActorContext<Home.Command> context;
   private final TimerScheduler<Home.Command> timers;
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final HomeSettings settings;
-  private final Pending pending;
-  private final OutputIntake intake;
-  private final GrowingFiles growing;
+  private final PendingCommands pending;
+  private final OutputReceiver intake;
+  private final SlurmOutputFiles growing;
   private final EarlyResults early;
   private final HistoryProjection projection;
-  private final Withholding withholding;
+  private final DeferredReports withholding;
   private final EffectRunner effects;
-  private final Sweeper sweeper;
+  private final StorageSweeper sweeper;
   private final ExportPlacements placements = new ExportPlacements();
   private final TaskLog taskLog = new TaskLog();
   private final Histogram commitDuration =
@@ -115,7 +115,7 @@ final class HomeActor {
   private long batches;
   private long serial;
   private List<BatchItem> inFlight;
-  private Decided decided;
+  private UncommittedBatch decided;
   private boolean surveyWanted;
   private long heardNanos = System.nanoTime();
   private int oneByOne;
@@ -134,23 +134,25 @@ final class HomeActor {
   private boolean released;
 
   private HomeActor(
-      ActorContext<Home.Command> context, TimerScheduler<Home.Command> timers, HomeParts parts) {
+      ActorContext<Home.Command> context,
+      TimerScheduler<Home.Command> timers,
+      HomeDependencies parts) {
     this.context = context;
     this.timers = timers;
     this.parts = parts;
     this.settings = parts.settings();
-    this.pending = new Pending(settings.pendingMax());
+    this.pending = new PendingCommands(settings.pendingMax());
     this.patience = settings.reopenLeast();
     ActorRef<Home.Command> self = context.getSelf();
     OutputCopies copies = new OutputCopies(parts.output(), parts.blobs(), parts.users());
-    this.growing = new GrowingFiles(parts.output(), copies, parts.users());
+    this.growing = new SlurmOutputFiles(parts.output(), copies, parts.users());
     this.early = new EarlyResults(parts);
     this.intake =
-        new OutputIntake(
+        new OutputReceiver(
             parts.output(),
             parts.post(),
             settings.outputPendingMax(),
-            new OutputIntake.Listener() {
+            new OutputReceiver.Listener() {
               @Override
               public void synced(Set<ProcessId> processes) {
                 growing.synced(processes);
@@ -168,15 +170,16 @@ final class HomeActor {
         new HistoryProjection(parts, position -> self.tell(new Home.Projected(position)));
     ResultFiles files = new ResultFiles(parts, () -> self.tell(new Home.OutputSynced(Set.of())));
     this.withholding =
-        new Withholding(intake::has, files::state, settings.withheldMax().toMillis(), this::admit);
+        new DeferredReports(
+            intake::has, files::state, settings.withheldMax().toMillis(), this::admit);
     this.effects =
         new EffectRunner(
             parts, copies, growing, early, command -> self.tell(new Home.Learnt(command)));
-    this.sweeper = new Sweeper(parts);
+    this.sweeper = new StorageSweeper(parts);
     spawnReplica();
   }
 
-  static Behavior<Home.Command> create(HomeParts parts) {
+  static Behavior<Home.Command> create(HomeDependencies parts) {
     return Behaviors.setup(
         context -> {
           context.setLoggerName(Home.class);
@@ -293,7 +296,7 @@ final class HomeActor {
 
   private void admit(Report report) {
     BatchItem item = new BatchItem(new BooksCommand.HostReport(report), null);
-    pending.put(new Pending.Slot.OfHost(report.host().node()), item);
+    pending.put(new PendingCommands.Slot.OfHost(report.host().node()), item);
   }
 
   private void onAsk(Home.Ask ask) {
@@ -356,7 +359,7 @@ final class HomeActor {
   }
 
   private void onTick() {
-    pending.put(new Pending.Slot.Time(), new BatchItem(new BooksCommand.Tick(), null));
+    pending.put(new PendingCommands.Slot.Time(), new BatchItem(new BooksCommand.Tick(), null));
     long now = parts.bootClock().millis();
     if (now - useToldMillis >= USE_TOLD_EVERY_MILLIS) {
       useToldMillis = now;
@@ -458,7 +461,7 @@ final class HomeActor {
     batches++;
     state.projected(projected);
     try {
-      decided = Decided.of(items, state, lastRecord + 1, parts.now());
+      decided = UncommittedBatch.of(items, state, lastRecord + 1, parts.now());
     } catch (RuntimeException bug) {
       // What it has applied so far is on no disk: these books are void.
       onPoisoned(bug);
@@ -481,7 +484,7 @@ final class HomeActor {
     if (inFlight == null || batch != batches) {
       return;
     }
-    Decided done = decided;
+    UncommittedBatch done = decided;
     oneByOne = Math.max(0, oneByOne - inFlight.size());
     inFlight = null;
     decided = null;
@@ -529,7 +532,7 @@ final class HomeActor {
   }
 
   /** Before anybody is answered: who then reads must find it. */
-  private void publish(Decided done) {
+  private void publish(UncommittedBatch done) {
     replicaHasBooks &= opened;
     if (replicaHasBooks && done.isWritten()) {
       publishHeard();

@@ -44,7 +44,7 @@ public record HomeQuery(
    */
   public void checkPlace() {
     if (after != null) {
-      ListPlace.parse(after);
+      ListCursor.parse(after);
     }
   }
 

@@ -4,11 +4,11 @@ import dev.mosey.policy.home.Books;
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.QueuePlace;
-import dev.mosey.policy.home.TaskRuns;
+import dev.mosey.policy.home.PendingReason;
+import dev.mosey.policy.home.QueuePosition;
+import dev.mosey.policy.home.TaskRangeSet;
 import dev.mosey.policy.home.TaskState;
-import dev.mosey.policy.home.WhyWaiting;
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.PendingReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
@@ -48,8 +48,8 @@ public final class HomeView {
   private final SortedMap<Long, List<HistoryRow>> unprojected;
   private final BooksView view;
   private final Map<String, Double> shares;
-  private final HomeParts parts;
-  private final Now now;
+  private final HomeDependencies parts;
+  private final ClockReading now;
   private final JobViews views;
 
   HomeView(
@@ -57,7 +57,7 @@ public final class HomeView {
       HomeLinks links,
       SortedMap<Long, List<HistoryRow>> unprojected,
       Map<String, Double> shares,
-      HomeParts parts) {
+      HomeDependencies parts) {
     this.books = books;
     this.unprojected = unprojected;
     this.view = new BooksView(books, links);
@@ -141,7 +141,7 @@ public final class HomeView {
   }
 
   /** The tasks of a job in the books by their states; empty when it is not there any more. */
-  public Optional<Map<JobView.State, TaskRuns>> tasks(long job) {
+  public Optional<Map<JobView.State, TaskRangeSet>> tasks(long job) {
     return Optional.ofNullable(books.job(job)).map(found -> view.tasks(found, now));
   }
 
@@ -200,12 +200,12 @@ public final class HomeView {
   }
 
   private Reason reasonOf(Job job, int position) {
-    WhyWaiting why = view.why(job, position, shares, now);
+    PendingReason why = view.why(job, position, shares, now);
     return why == null ? null : why.reason();
   }
 
   /** Why a task waits; empty when it does not, or is not in the books. */
-  public Optional<WhyWaiting> why(long job, int element) {
+  public Optional<PendingReason> why(long job, int element) {
     Job found = books.job(job);
     int position = found == null ? -1 : positionOf(found, element);
     return position < 0
@@ -313,10 +313,10 @@ public final class HomeView {
    */
   public Page<JobView> list(HomeQuery query) {
     int limit = Math.min(query.limit(), parts.settings().pageMax());
-    ListPlace after = query.after() == null ? null : ListPlace.parse(query.after());
+    ListCursor after = query.after() == null ? null : ListCursor.parse(query.after());
     List<JobView> items = new ArrayList<>();
-    ListPlace last = null;
-    Map<Long, QueuePlace> queue =
+    ListCursor last = null;
+    Map<Long, QueuePosition> queue =
         query.states().isEmpty() || query.states().contains(State.WAITING)
             ? view.queue(shares, now)
             : Map.of();
@@ -324,7 +324,7 @@ public final class HomeView {
     while (jobs.hasNext()) {
       Job job = jobs.next();
       boolean isBegun = after != null && after.job() == job.number();
-      ListPlace place = isBegun ? after : ListPlace.of(job, query.newest());
+      ListCursor place = isBegun ? after : ListCursor.of(job, query.newest());
       if (!query.elements() || job.spec().array() == null) {
         if (items.size() == limit) {
           return new Page<>(inTurn(items, queue, query), last.toString(), null, null);
@@ -355,14 +355,14 @@ public final class HomeView {
   }
 
   /** Of an array that partly runs it is said only to who asks for the queue. */
-  private Reason reason(Job job, Map<Long, QueuePlace> queue, HomeQuery query) {
+  private Reason reason(Job job, Map<Long, QueuePosition> queue, HomeQuery query) {
     boolean asked = job.placedCount() == 0 || query.states().contains(State.WAITING);
     return asked ? brief(job, positionOf(job, ProcessId.SINGLE), queue) : null;
   }
 
-  private Reason brief(Job job, int position, Map<Long, QueuePlace> queue) {
+  private Reason brief(Job job, int position, Map<Long, QueuePosition> queue) {
     Reason brief = view.blockedBy(job, position, now);
-    QueuePlace place = queue.get(job.number());
+    QueuePosition place = queue.get(job.number());
     return brief == null && place != null && job.waiting().contains(position)
         ? PendingReasons.queued(place.ahead(), Map.of())
         : brief;
@@ -373,7 +373,7 @@ public final class HomeView {
    * runs counts as in the queue where that was asked for.
    */
   private static List<JobView> inTurn(
-      List<JobView> items, Map<Long, QueuePlace> queue, HomeQuery query) {
+      List<JobView> items, Map<Long, QueuePosition> queue, HomeQuery query) {
     if (query.newest() || query.elements()) {
       return items;
     }
@@ -400,8 +400,8 @@ public final class HomeView {
   }
 
   /** The same with its probable start, if it waits for room or for its time. */
-  private JobView starting(JobView item, Job job, Map<Long, QueuePlace> queue) {
-    QueuePlace place = queue.get(job.number());
+  private JobView starting(JobView item, Job job, Map<Long, QueuePosition> queue) {
+    QueuePosition place = queue.get(job.number());
     long begin = Math.max(job.spec().beginMillis(), place == null ? 0 : place.startMillis());
     return begin > now.epochMillis() && State.WAITING.word().equals(item.state())
         ? item.starting(Instant.ofEpochMilli(begin).truncatedTo(ChronoUnit.SECONDS))
@@ -409,7 +409,7 @@ public final class HomeView {
   }
 
   /** The jobs from that place on, in order; first the one in whose middle the page before ended. */
-  private Stream<Job> jobs(HomeQuery query, ListPlace after) {
+  private Stream<Job> jobs(HomeQuery query, ListCursor after) {
     Stream<Job> jobs =
         query.newest()
             ? books.newest(after == null ? Long.MAX_VALUE : after.job())

@@ -2,7 +2,7 @@ package dev.mosey.node.home;
 
 import dev.mosey.node.store.HistoryStore;
 import dev.mosey.policy.home.BooksCommand.DependencyEnded;
-import dev.mosey.policy.home.TaskRuns;
+import dev.mosey.policy.home.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.id.JobId;
@@ -25,8 +25,8 @@ public final class JobHistory {
 
   private static final int ROWS_AT_ONCE = 500;
 
-  private static final HistorySums.Bounds SUMS =
-      new HistorySums.Bounds(ROWS_LOOKED_AT_MAX, 32 * 1024);
+  private static final HistoryTotals.Bounds SUMS =
+      new HistoryTotals.Bounds(ROWS_LOOKED_AT_MAX, 32 * 1024);
 
   /** Begins the places among what is not written yet. */
   private static final String UNWRITTEN = "+";
@@ -156,12 +156,12 @@ public final class JobHistory {
   }
 
   /**
-   * Counts what the query wants instead of listing it: as {@link HistorySums#part}, as much at a
+   * Counts what the query wants instead of listing it: as {@link HistoryTotals#part}, as much at a
    * time as fits into an answer between nodes.
    */
-  public HistorySums.Part sums(
+  public HistoryTotals.Part sums(
       HomeQuery query, List<String> keys, List<HistoryRow> unwritten, long afterJob) {
-    return new HistorySums(store, home, SUMS).part(query, keys, unwritten, afterJob);
+    return new HistoryTotals(store, home, SUMS).part(query, keys, unwritten, afterJob);
   }
 
   private Optional<JobView> view(
@@ -191,26 +191,26 @@ public final class JobHistory {
     if (row.isEmpty()) {
       return new DependencyEnded(job, null, List.of(), List.of());
     }
-    TaskRuns good = new TaskRuns();
-    TaskRuns bad = new TaskRuns();
+    TaskRangeSet good = new TaskRangeSet();
+    TaskRangeSet bad = new TaskRangeSet();
     tasks(row.get())
         .forEach((state, runs) -> runs.runs().forEach((state == State.DONE ? good : bad)::add));
     return new DependencyEnded(job, arrayOf(row.get()), good.runs(), bad.runs());
   }
 
   /** The tasks of a whole job that has ended, by their states. */
-  public Map<State, TaskRuns> tasks(JobView job) {
-    Map<State, TaskRuns> tasks = new EnumMap<>(State.class);
+  public Map<State, TaskRangeSet> tasks(JobView job) {
+    Map<State, TaskRangeSet> tasks = new EnumMap<>(State.class);
     ArraySpec array = arrayOf(job);
     if (array == null || State.DONE == stateOf(job)) {
-      tasks.put(stateOf(job), TaskRuns.all(array == null ? 1 : array.size()));
+      tasks.put(stateOf(job), TaskRangeSet.all(array == null ? 1 : array.size()));
       return tasks;
     }
     JobId id = JobId.parse(job.id());
     for (int position = 0; position < array.size(); position++) {
       State state =
           find(id.process(array.indexAt(position))).map(JobHistory::stateOf).orElse(State.UNKNOWN);
-      tasks.computeIfAbsent(state, first -> new TaskRuns()).add(position);
+      tasks.computeIfAbsent(state, first -> new TaskRangeSet()).add(position);
     }
     return tasks;
   }

@@ -2,11 +2,11 @@ package dev.mosey.node.home;
 
 import dev.mosey.policy.home.BooksView;
 import dev.mosey.policy.home.Job;
-import dev.mosey.policy.home.MoveLine;
-import dev.mosey.policy.home.RecordedEnd;
-import dev.mosey.policy.home.Silence;
+import dev.mosey.policy.home.MoveRecord;
+import dev.mosey.policy.home.OutputInactivity;
+import dev.mosey.policy.home.RecordedExit;
 import dev.mosey.policy.home.TaskState;
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
@@ -81,7 +81,7 @@ final class JobViews {
   }
 
   /** A whole job; {@code reason} may be null. */
-  JobView job(Job job, BooksView view, Now now, Reason reason) {
+  JobView job(Job job, BooksView view, ClockReading now, Reason reason) {
     if (job.spec().array() == null) {
       return task(job, 0, view, now, reason);
     }
@@ -104,9 +104,9 @@ final class JobViews {
   }
 
   /** One task. */
-  JobView task(Job job, int position, BooksView view, Now now, Reason reason) {
+  JobView task(Job job, int position, BooksView view, ClockReading now, Reason reason) {
     TaskState element = job.element(position);
-    RecordedEnd ending = job.ending(position);
+    RecordedExit ending = job.ending(position);
     Report.Guest guest = view.guest(job, position);
     Draft draft = draft(job, view.specOf(job, position), position).priority(job.priority());
     Reason why = reason;
@@ -134,7 +134,7 @@ final class JobViews {
       draft.ending(ending.exit(), ending.incarnation());
     } else if (started > 0) {
       draft.frozen = rests ? FrozenBy.OWNER.word() : draft.frozen;
-      long quiet = Silence.millis(guest, element.hostSinceMillis(), now.epochMillis());
+      long quiet = OutputInactivity.millis(guest, element.hostSinceMillis(), now.epochMillis());
       // What an attached program writes goes past this home.
       draft.quietSeconds = quiet == 0 || job.spec().attached() != null ? null : quiet / MILLIS;
       draft.cantMove = cantMove(job.spec());
@@ -182,7 +182,7 @@ final class JobViews {
         .guest(guest)
         .rss(null)
         .files(ended.files())
-        .note(RecoveryNotes.join(Remarks.of(ended), RecoveryNotes.of(job.spec(), element, guest)))
+        .note(RecoveryNotes.join(ExitNotes.of(ended), RecoveryNotes.of(job.spec(), element, guest)))
         .ending(ended.exit(), ended.incarnation())
         .view(home, null);
   }
@@ -300,7 +300,7 @@ final class JobViews {
         attempt.cause());
   }
 
-  private static MoveView move(MoveLine line) {
+  private static MoveView move(MoveRecord line) {
     double pause = Math.max(0, line.atMillis() - line.pausedAtMillis()) / MILLIS;
     return new MoveView(
         null,

@@ -1,6 +1,6 @@
 package dev.mosey.node.home;
 
-import dev.mosey.node.keeper.BodySpec;
+import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.store.OutputStore;
 import dev.mosey.node.store.StoreException;
@@ -374,7 +374,7 @@ final class OutputCopies {
       return null;
     }
     try (InputStream variables = blobs.open(env.sha256())) {
-      String umask = Json.MAPPER.readTree(variables).path(BodySpec.UMASK).asText();
+      String umask = Json.MAPPER.readTree(variables).path(WorkloadSpec.UMASK).asText();
       return umask.matches("[0-7]{1,4}") ? Integer.valueOf(umask, 8) : null;
     }
   }

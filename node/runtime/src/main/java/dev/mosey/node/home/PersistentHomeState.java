@@ -27,8 +27,8 @@ final class PersistentHomeState {
   private final Books books;
   private final long historyAt;
   private final TreeMap<Long, List<HistoryRow>> unprojected = new TreeMap<>();
-  private final RowWriter rowWriter;
-  private final NewsWriter newsWriter;
+  private final HistoryRowWriter rowWriter;
+  private final JobEventPublisher newsWriter;
   private final List<TaskLogEntry> logEntries = new ArrayList<>();
   private QueueWaitTracker queueWaits;
   private HomeMachine machine;
@@ -40,8 +40,8 @@ final class PersistentHomeState {
   private PersistentHomeState(Books books, long historyAt) {
     this.books = books;
     this.historyAt = historyAt;
-    this.rowWriter = new RowWriter(books);
-    this.newsWriter = new NewsWriter(books);
+    this.rowWriter = new HistoryRowWriter(books);
+    this.newsWriter = new JobEventPublisher(books);
     books.witness(this::before);
   }
 

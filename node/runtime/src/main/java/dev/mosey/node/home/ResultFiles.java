@@ -35,7 +35,7 @@ final class ResultFiles {
 
   private record Fetch(long sinceMillis, int refused, boolean underWay) {}
 
-  private final HomeParts parts;
+  private final HomeDependencies parts;
   private final Runnable arrived;
   private final Map<Blob, Fetch> fetches = new ConcurrentHashMap<>();
 
@@ -44,7 +44,7 @@ final class ResultFiles {
    *
    * @param arrived told when something that was {@link State#SOON} or late is here
    */
-  ResultFiles(HomeParts parts, Runnable arrived) {
+  ResultFiles(HomeDependencies parts, Runnable arrived) {
     this.parts = parts;
     this.arrived = arrived;
   }

@@ -1,9 +1,9 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.BodySpec;
-import dev.mosey.node.keeper.BodyStream;
-import dev.mosey.node.keeper.KeeperBody;
-import dev.mosey.node.keeper.KeeperBody.Scope;
+import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.KeeperWorkload.Scope;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.stream.Attachment;
 import dev.mosey.protocol.job.Attached;
 import dev.mosey.protocol.job.Pipes;
@@ -20,17 +20,18 @@ final class AttachedProgram implements Attachment.Program {
   /** What a terminal takes for the end of its input: Ctrl-D. */
   private static final byte[] END_OF_INPUT = {4};
 
-  private final KeeperBody body;
+  private final KeeperWorkload body;
   private final boolean hasTerminal;
   private final boolean readsItself;
-  private final TwoReaders readers;
+  private final SharedOutputCredit readers;
 
   /**
    * A program that has begun.
    *
    * @param readers of what it writes, if its home keeps that too; or null
    */
-  AttachedProgram(KeeperBody body, boolean hasTerminal, boolean readsItself, TwoReaders readers) {
+  AttachedProgram(
+      KeeperWorkload body, boolean hasTerminal, boolean readsItself, SharedOutputCredit readers) {
     this.body = body;
     this.hasTerminal = hasTerminal;
     this.readsItself = readsItself;
@@ -41,7 +42,8 @@ final class AttachedProgram implements Attachment.Program {
    * Gives the program itself what its client has on this machine, but for what has to pass here to
    * be kept; returns whether its standard input is among it.
    */
-  static boolean usePipes(Attached wish, BodySpec.Builder builder, Map<String, String> variables) {
+  static boolean usePipes(
+      Attached wish, WorkloadSpec.Builder builder, Map<String, String> variables) {
     Pipes pipes = wish.pipes();
     if (pipes == null) {
       return false;
@@ -53,10 +55,10 @@ final class AttachedProgram implements Attachment.Program {
       builder.stdinFile(in);
     }
     if (out != null) {
-      variables.put(BodySpec.STDOUT, out.toString());
+      variables.put(WorkloadSpec.STDOUT, out.toString());
     }
     if (err != null) {
-      variables.put(BodySpec.STDERR, err.toString());
+      variables.put(WorkloadSpec.STDERR, err.toString());
     }
     return in != null;
   }
@@ -92,18 +94,18 @@ final class AttachedProgram implements Attachment.Program {
 
   @Override
   public int room() {
-    return body.room(BodyStream.STDIN);
+    return body.room(WorkloadStream.STDIN);
   }
 
   @Override
   public void write(byte[] bytes) {
-    body.write(BodyStream.STDIN, bytes);
+    body.write(WorkloadStream.STDIN, bytes);
   }
 
   @Override
   public void end() {
     if (!hasTerminal) {
-      body.end(BodyStream.STDIN);
+      body.end(WorkloadStream.STDIN);
     } else if (room() > 0) {
       write(END_OF_INPUT);
     }
@@ -111,7 +113,7 @@ final class AttachedProgram implements Attachment.Program {
 
   @Override
   public void unread(int stream) {
-    body.end(stream == 2 ? BodyStream.STDERR : BodyStream.STDOUT);
+    body.end(stream == 2 ? WorkloadStream.STDERR : WorkloadStream.STDOUT);
   }
 
   @Override

@@ -54,7 +54,7 @@ final class BaseImages {
     try {
       Files.createDirectories(directory);
     } catch (IOException e) {
-      LOG.debug("event=no-base id={} reason=\"{}\"", offer.id(), Lines.of(e));
+      LOG.debug("event=no-base id={} reason=\"{}\"", offer.id(), ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);
     }
     BaseCopy copy = source.copy(from, offer.base(), directory.resolve("base-" + ++number));

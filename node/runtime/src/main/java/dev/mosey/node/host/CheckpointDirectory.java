@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.BodyEvent.Packed;
+import dev.mosey.node.host.WorkloadEvent.Packed;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
@@ -20,13 +20,13 @@ import java.util.regex.Pattern;
 
 /** Where a command saves itself, and beside it what it has committed while it runs. */
 final class CheckpointDirectory {
-  private final BodyServices place;
+  private final WorkloadServices place;
   private final Users users;
   private final String user;
   private final Path path;
   private final Path committed;
 
-  CheckpointDirectory(BodyOrder order, BodyServices place) {
+  CheckpointDirectory(WorkloadRequest order, WorkloadServices place) {
     this.place = place;
     this.users = place.files().users();
     this.user = order.spec().user();
@@ -86,7 +86,7 @@ final class CheckpointDirectory {
     return users.as(
         user,
         () -> {
-          Path commit = path.resolve(Saving.COMMIT);
+          Path commit = path.resolve(Checkpointer.COMMIT);
           if (!Files.isDirectory(commit, LinkOption.NOFOLLOW_LINKS)) {
             return false;
           }
@@ -116,12 +116,12 @@ final class CheckpointDirectory {
 
   /** Puts a file beside what the program has committed. */
   void add(String name, byte[] content) throws IOException {
-    users.as(user, () -> Files.write(path.resolve(Saving.COMMIT).resolve(name), content));
+    users.as(user, () -> Files.write(path.resolve(Checkpointer.COMMIT).resolve(name), content));
   }
 
   /** Whether there is such a file. */
   boolean has(String name) throws IOException {
-    return users.as(user, () -> Files.exists(path.resolve(Saving.COMMIT).resolve(name)));
+    return users.as(user, () -> Files.exists(path.resolve(Checkpointer.COMMIT).resolve(name)));
   }
 
   /** Takes such a file out of what was unpacked; null when there is none. */
@@ -146,7 +146,7 @@ final class CheckpointDirectory {
 
   /** What was taken away lies again where the program has put it. */
   void giveBack() throws IOException {
-    Path commit = path.resolve(Saving.COMMIT);
+    Path commit = path.resolve(Checkpointer.COMMIT);
     users.as(user, () -> Files.move(committed, commit, StandardCopyOption.ATOMIC_MOVE));
   }
 }

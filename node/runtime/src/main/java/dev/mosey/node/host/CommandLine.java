@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.BodySpec;
+import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.user.Account;
 import dev.mosey.protocol.id.JobNumber;
 import dev.mosey.protocol.id.ProcessId;
@@ -34,9 +34,9 @@ final class CommandLine {
    *
    * @param kept where its content lies, for its user to read
    */
-  static List<String> ofScript(BodyOrder order, Path kept) throws IOException {
+  static List<String> ofScript(WorkloadRequest order, Path kept) throws IOException {
     boolean travels = order.spec().move() == MoveMode.LIVE;
-    Path folder = travels ? LiveSaving.travels(order) : order.directory();
+    Path folder = travels ? CriuCheckpointer.travels(order) : order.directory();
     Path script = folder.resolve("script").resolve(order.spec().command().getFirst());
     Files.createDirectories(script.getParent());
     Files.deleteIfExists(script);
@@ -71,7 +71,7 @@ final class CommandLine {
   }
 
   /** The command; {@code {}} in it has become the entry, if there is one. */
-  static List<String> of(BodyOrder order) {
+  static List<String> of(WorkloadRequest order) {
     List<String> command = order.spec().command();
     String entry = order.entry();
     if (entry == null) {
@@ -86,8 +86,8 @@ final class CommandLine {
    * @param account as whom it runs, or null as whoever runs the daemon
    */
   static Map<String, String> environment(
-      BodyOrder order, String host, Path checkpoints, Account account) {
-    Map<String, String> environment = BodySpec.environmentOf(account, order.environment());
+      WorkloadRequest order, String host, Path checkpoints, Account account) {
+    Map<String, String> environment = WorkloadSpec.environmentOf(account, order.environment());
     environment.putIfAbsent("PATH", PATH_DEFAULT);
     environment.remove(
         ProgressPattern.VARIABLE); // it is of this job, and of none that this submits
@@ -122,7 +122,8 @@ final class CommandLine {
   }
 
   /** What only its host can say of it to a program that was written for Slurm. */
-  private static void addSlurm(BodyOrder order, String host, Map<String, String> environment) {
+  private static void addSlurm(
+      WorkloadRequest order, String host, Map<String, String> environment) {
     ProcessId id = order.id();
     String number = Long.toString(JobNumber.of(id));
     environment.put("SLURM_JOB_ID", number);
@@ -144,7 +145,7 @@ final class CommandLine {
     String stdout = order.spec().stdoutFile();
     String stderr = order.spec().stderrFile();
     if (stdout != null && (stderr == null || stderr.equals(stdout))) {
-      environment.put(BodySpec.STDERR, "/dev/stdout"); // one file: each line in its place
+      environment.put(WorkloadSpec.STDERR, "/dev/stdout"); // one file: each line in its place
     }
   }
 }

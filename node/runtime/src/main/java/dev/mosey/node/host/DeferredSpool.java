@@ -15,14 +15,14 @@ import java.util.Map;
 final class DeferredSpool {
   private static final long WAIT_MILLIS = 1_000;
 
-  private final HostMemory memory;
+  private final HostStateStore memory;
   private final Map<Key, Waiting> waiting = new LinkedHashMap<>();
 
   private record Key(ProcessId id, int incarnation) {}
 
   private record Waiting(Guest guest, long sinceMillis) {}
 
-  DeferredSpool(HostMemory memory) {
+  DeferredSpool(HostStateStore memory) {
     this.memory = memory;
   }
 

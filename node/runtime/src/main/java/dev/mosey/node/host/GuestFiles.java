@@ -97,11 +97,11 @@ final class GuestFiles {
           .filter(each -> isOfGuest(each) && !runOn.contains(each))
           .forEach(this::delete);
       if (isShared()) {
-        in(images()).forEach(Leftovers::delete);
+        in(images()).forEach(DirectoryCleanup::delete);
         takeBack();
       }
     } catch (IOException e) {
-      LOG.warn("event=no-directories-of-guests reason=\"{}\"", Lines.of(e));
+      LOG.warn("event=no-directories-of-guests reason=\"{}\"", ErrorMessages.of(e));
     }
   }
 
@@ -127,7 +127,7 @@ final class GuestFiles {
   }
 
   /** Before anything is put there. */
-  void make(BodyOrder order) throws IOException {
+  void make(WorkloadRequest order) throws IOException {
     users.makeDirectory(order.spec().user(), order.directory());
   }
 
@@ -136,7 +136,7 @@ final class GuestFiles {
     try {
       users.deleteDirectory(directory);
     } catch (IOException e) {
-      LOG.warn("event=not-deleted path={} reason=\"{}\"", directory, Lines.of(e));
+      LOG.warn("event=not-deleted path={} reason=\"{}\"", directory, ErrorMessages.of(e));
     }
   }
 
@@ -184,7 +184,7 @@ final class GuestFiles {
     try {
       Files.move(made, place, StandardCopyOption.ATOMIC_MOVE);
     } catch (FileSystemException lentMeanwhile) {
-      Leftovers.delete(made); // where it is, nobody can have put anything into it
+      DirectoryCleanup.delete(made); // where it is, nobody can have put anything into it
     }
     return place.resolve(file);
   }

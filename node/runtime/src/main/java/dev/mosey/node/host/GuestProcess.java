@@ -1,11 +1,11 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.cluster.Post;
-import dev.mosey.policy.end.Verdict;
+import dev.mosey.node.cluster.Transport;
+import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsEffect.StartBody;
-import dev.mosey.policy.host.GuestsInput;
-import dev.mosey.policy.host.Idleness;
+import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.policy.host.HostInput;
+import dev.mosey.policy.host.IdleTracker;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
@@ -44,7 +44,7 @@ final class GuestProcess {
   /** How long before its end a job of Slurm is warned when it does not say. */
   private static final int WARNING_SECONDS = 60;
 
-  private record FromBody(BodyEvent event) implements ProcessCommand.Own {}
+  private record FromBody(WorkloadEvent event) implements ProcessCommand.Own {}
 
   private record ResendDue() implements ProcessCommand.Own {}
 
@@ -71,25 +71,25 @@ final class GuestProcess {
    * @param room for what is written while homes are silent
    */
   record Shared(
-      Post post,
-      Consumer<GuestsInput> tell,
+      Transport post,
+      Consumer<HostInput> tell,
       InstantSource clock,
       HostSettings settings,
-      OutOfMemory memory,
-      OutputRoom room) {}
+      OomKillDetector memory,
+      OutputBufferPool room) {}
 
   private final Shared shared;
   private final StartBody start;
   private final TimerScheduler<ProcessCommand> timers;
-  private final Consumer<BodyEvent> fromBody;
+  private final Consumer<WorkloadEvent> fromBody;
   private final ProcessId id;
   private final int incarnation;
   private final OutputEnds from;
   private final Outbox outbox;
-  private final Homeward homeward;
-  private final Pausing pausing;
-  private final WhyEnded why;
-  private Body body;
+  private final OutputSender homeward;
+  private final PauseTracker pausing;
+  private final TerminationTracker why;
+  private Workload body;
   private long deadlineBootMillis;
   private int stops;
   private long cpuMillis;
@@ -107,7 +107,7 @@ final class GuestProcess {
   private long beganMillis;
 
   /** Begins when its body has started. */
-  private Idleness idleness = new Idleness(0, 0);
+  private IdleTracker idleness = new IdleTracker(0, 0);
 
   private GuestProcess(
       Shared shared,
@@ -115,7 +115,7 @@ final class GuestProcess {
       OutputEnds from,
       OutputEnds taken,
       TimerScheduler<ProcessCommand> timers,
-      Consumer<BodyEvent> fromBody) {
+      Consumer<WorkloadEvent> fromBody) {
     this.shared = shared;
     this.start = start;
     this.timers = timers;
@@ -131,9 +131,10 @@ final class GuestProcess {
             taken,
             shared.settings().outputWindowBytes(),
             shared.settings().outputResend().toMillis());
-    this.homeward = new Homeward(shared, id.home(), start.spec(), outbox, timers, new ResendDue());
-    this.pausing = new Pausing(shared, start, from, outbox);
-    this.why = new WhyEnded(shared.memory());
+    this.homeward =
+        new OutputSender(shared, id.home(), start.spec(), outbox, timers, new ResendDue());
+    this.pausing = new PauseTracker(shared, start, from, outbox);
+    this.why = new TerminationTracker(shared.memory());
   }
 
   /** Waits for {@link ProcessCommand.Ready} and goes on from there. */
@@ -166,7 +167,7 @@ final class GuestProcess {
   static Behavior<ProcessCommand> adopted(
       Shared shared,
       StartBody start,
-      HandedOver.Carried carried,
+      HostHandoverState.Carried carried,
       ProcessCommand.Ready ready,
       Runnable adopted) {
     return Behaviors.setup(
@@ -184,7 +185,7 @@ final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> adopt(
-      HandedOver.Carried carried, ProcessCommand.Ready ready, Runnable adopted) {
+      HostHandoverState.Carried carried, ProcessCommand.Ready ready, Runnable adopted) {
     carried.output().forEach(each -> outbox.add(each.stream(), each.bytes()));
     homeward.adopt();
     wroteAtMillis = carried.guest().wroteAtMillis();
@@ -209,8 +210,8 @@ final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> handOver(ProcessCommand.HandOver wish) {
-    HandedOver.Carried carried =
-        new HandedOver.Carried(
+    HostHandoverState.Carried carried =
+        new HostHandoverState.Carried(
             wish.guest(), body.keep(), outbox.taken(), outbox.kept(), why.asked(), rests, rested());
     wish.to().accept(carried);
     timers.cancelAll();
@@ -273,7 +274,7 @@ final class GuestProcess {
    * Stopped before its body was made: for {@code HostMachine} it was a started body all the same.
    */
   private Behavior<ProcessCommand> neverStarted(Exit exit) {
-    shared.tell().accept(new GuestsInput.BodyEnded(id, incarnation, exit, from, now(), true));
+    shared.tell().accept(new HostInput.BodyEnded(id, incarnation, exit, from, now(), true));
     return Behaviors.stopped();
   }
 
@@ -289,7 +290,7 @@ final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> refused(RefusalCode code, String why) {
-    shared.tell().accept(new GuestsInput.BodyFailedToStart(id, incarnation, code, why));
+    shared.tell().accept(new HostInput.BodyFailedToStart(id, incarnation, code, why));
     if (body != null) {
       body.discard();
     }
@@ -369,13 +370,13 @@ final class GuestProcess {
             });
   }
 
-  private Behavior<ProcessCommand> heard(BodyEvent event) {
+  private Behavior<ProcessCommand> heard(WorkloadEvent event) {
     switch (event) {
-      case BodyEvent.Started ignored -> started();
-      case BodyEvent.Refused refused -> {
+      case WorkloadEvent.Started ignored -> started();
+      case WorkloadEvent.Refused refused -> {
         return refused(refused.code(), refused.why());
       }
-      case BodyEvent.Output output -> {
+      case WorkloadEvent.Output output -> {
         idleness.wrote(millis());
         wroteAtMillis = now();
         int useless = outbox.add(output.stream(), output.bytes());
@@ -383,11 +384,11 @@ final class GuestProcess {
         grant(useless + homeward.more());
         pausing.tell(false, body);
       }
-      case BodyEvent.Progress said -> {
+      case WorkloadEvent.Progress said -> {
         progress = said.line();
         measured();
       }
-      case BodyEvent.Usage usage -> {
+      case WorkloadEvent.Usage usage -> {
         shared.memory().look();
         cpuMillis = usage.cpuMillis();
         rssBytes = usage.rssBytes();
@@ -405,20 +406,20 @@ final class GuestProcess {
           return stop(new ProcessCommand.Stop(start.spec().graceMillis(), ExitReasons.IDLE_LIMIT));
         }
       }
-      case BodyEvent.Exceeds(Reason limit) -> {
+      case WorkloadEvent.Exceeds(Reason limit) -> {
         return kill(limit);
       }
-      case BodyEvent.Packing packing -> pausing.packing(packing);
-      case BodyEvent.Paused paused -> paused(paused);
-      case BodyEvent.NotPaused failed -> pausing.failed(failed);
-      case BodyEvent.CheckpointFailed failed -> pausing.reportFailure(failed.why());
-      case BodyEvent.Checkpointed checkpoint -> pausing.saved(checkpoint);
-      case BodyEvent.Ended ended -> {
+      case WorkloadEvent.Packing packing -> pausing.packing(packing);
+      case WorkloadEvent.Paused paused -> paused(paused);
+      case WorkloadEvent.NotPaused failed -> pausing.failed(failed);
+      case WorkloadEvent.CheckpointFailed failed -> pausing.reportFailure(failed.why());
+      case WorkloadEvent.Checkpointed checkpoint -> pausing.saved(checkpoint);
+      case WorkloadEvent.Ended ended -> {
         return ended(ended);
       }
-      case BodyEvent.Lost lost -> {
-        GuestsInput.BodyLost gone =
-            new GuestsInput.BodyLost(id, incarnation, lost.why(), outbox.ends());
+      case WorkloadEvent.Lost lost -> {
+        HostInput.BodyLost gone =
+            new HostInput.BodyLost(id, incarnation, lost.why(), outbox.ends());
         return over(lost.cpuMillis(), gone, outbox.empty());
       }
     }
@@ -426,13 +427,13 @@ final class GuestProcess {
   }
 
   private void started() {
-    shared.tell().accept(new GuestsInput.BodyStarted(id, incarnation, now()));
+    shared.tell().accept(new HostInput.BodyStarted(id, incarnation, now()));
     watch(now());
   }
 
   private void watch(long startedAtMillis) {
     JobSpec spec = start.spec();
-    idleness = new Idleness(spec.idleLimitMillis(), millis());
+    idleness = new IdleTracker(spec.idleLimitMillis(), millis());
     beganMillis = millis() - Math.max(0, now() - startedAtMillis);
     limit();
     if (body.wantsLooks()) {
@@ -480,8 +481,7 @@ final class GuestProcess {
     shared
         .tell()
         .accept(
-            new GuestsInput.Measured(
-                id, incarnation, cpuMillis, rssBytes, progress, wroteAtMillis));
+            new HostInput.Measured(id, incarnation, cpuMillis, rssBytes, progress, wroteAtMillis));
   }
 
   private Behavior<ProcessCommand> pause(boolean forMove, NodeName target) {
@@ -496,7 +496,7 @@ final class GuestProcess {
     return Behaviors.same();
   }
 
-  private void paused(BodyEvent.Paused paused) {
+  private void paused(WorkloadEvent.Paused paused) {
     if (!pausing.stands(paused)) {
       body.resume(paused.packed()); // an old wish, withdrawn meanwhile
       return;
@@ -530,18 +530,18 @@ final class GuestProcess {
     return Behaviors.same();
   }
 
-  private Behavior<ProcessCommand> ended(BodyEvent.Ended ended) {
+  private Behavior<ProcessCommand> ended(WorkloadEvent.Ended ended) {
     boolean taken = outbox.empty();
     Image files = ended.files() == null ? null : pausing.image(ended.files());
     Exit exit = why.of(ended.exit(), ended.itself());
-    body.told(Verdict.shown(exit));
+    body.told(ExitClassifier.shown(exit));
     return over(
         ended.cpuMillis(),
-        new GuestsInput.BodyEnded(id, incarnation, exit, outbox.ends(), now(), taken, files),
+        new HostInput.BodyEnded(id, incarnation, exit, outbox.ends(), now(), taken, files),
         taken);
   }
 
-  private Behavior<ProcessCommand> over(long cpuMillisInAll, GuestsInput end, boolean taken) {
+  private Behavior<ProcessCommand> over(long cpuMillisInAll, HostInput end, boolean taken) {
     timers.cancelAll();
     cpuMillis = Math.max(cpuMillis, cpuMillisInAll);
     if (cpuMillis > 0) {
@@ -565,7 +565,7 @@ final class GuestProcess {
                 if (!outbox.empty()) {
                   yield Behaviors.same();
                 }
-                shared.tell().accept(new GuestsInput.OutputTakenAll(id, incarnation));
+                shared.tell().accept(new HostInput.OutputTakenAll(id, incarnation));
                 yield Behaviors.stopped();
               }
               case ResendDue ignored -> {

@@ -6,10 +6,10 @@ import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsEffect;
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostEffect;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -52,7 +52,7 @@ final class HostActor {
 
   private static final int TICKS_PER_USAGE = 4;
 
-  private record Told(GuestsInput input) implements Internal {}
+  private record Told(HostInput input) implements Internal {}
 
   private record Ticked() implements Internal {}
 
@@ -72,7 +72,7 @@ final class HostActor {
   private final TimerScheduler<Command> timers;
   private final ProcessHost.Parts parts;
   private final HostMachine guests;
-  private final BodyFactory bodies;
+  private final WorkloadFactory bodies;
   private final GuestProcess.Shared shared;
   private final Map<Key, ActorRef<ProcessCommand>> processes = new HashMap<>();
   private final Map<ProcessId, List<ActorRef<MoveOutcome>>> moves = new HashMap<>();
@@ -80,14 +80,14 @@ final class HostActor {
   private final Set<NodeName> reportsScheduled = new HashSet<>();
 
   /** Offers that are answered once what they need is here; the newest of each process. */
-  private final Map<ProcessId, GuestsInput.OfferIn> warming = new HashMap<>();
+  private final Map<ProcessId, HostInput.OfferIn> warming = new HashMap<>();
 
   private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
   private final DeferredSpool late;
-  private final Outgoing outgoing;
-  private final HandingOver handing;
+  private final OutgoingMessages outgoing;
+  private final HostHandover handing;
   private ActorRef<Integer> shuttingDown;
-  private GuestsInput.Mode mode = GuestsInput.Mode.OPEN;
+  private HostInput.Mode mode = HostInput.Mode.OPEN;
   private boolean changesScheduled;
   private int ticks;
   private int toBeAdopted;
@@ -97,7 +97,7 @@ final class HostActor {
     this.context = context;
     this.timers = timers;
     this.parts = parts;
-    this.bodies = new BodyFactory(parts, () -> context.getSelf().tell(new TellChanges()));
+    this.bodies = new WorkloadFactory(parts, () -> context.getSelf().tell(new TellChanges()));
     this.guests =
         new HostMachine(
             parts.post().self(),
@@ -114,13 +114,14 @@ final class HostActor {
             input -> context.getSelf().tell(new Told(input)),
             parts.clock(),
             parts.settings(),
-            new OutOfMemory(Path.of("/proc/vmstat")),
-            OutputRoom.ofHeap());
+            new OomKillDetector(Path.of("/proc/vmstat")),
+            OutputBufferPool.ofHeap());
     this.late = new DeferredSpool(parts.memory());
     this.outgoing =
-        new Outgoing(parts, (id, incarnation) -> processes.containsKey(new Key(id, incarnation)));
+        new OutgoingMessages(
+            parts, (id, incarnation) -> processes.containsKey(new Key(id, incarnation)));
     this.handing =
-        new HandingOver(context, guests, parts.keeper(), parts.attachments(), this::tell);
+        new HostHandover(context, guests, parts.keeper(), parts.attachments(), this::tell);
   }
 
   static Behavior<Command> create(ProcessHost.Parts parts) {
@@ -147,14 +148,14 @@ final class HostActor {
       parts.carried().carried().forEach(this::adoptCarried);
     }
     goOnIfAllAreAdopted();
-    handle(new GuestsInput.CapacityChanged(parts.capacity(), mode));
+    handle(new HostInput.CapacityChanged(parts.capacity(), mode));
     parts.keeper().heartbeat();
     return running(parts.capacity());
   }
 
-  private void adoptCarried(HandedOver.Carried carried) {
+  private void adoptCarried(HostHandoverState.Carried carried) {
     Guest guest = carried.guest();
-    GuestsEffect.StartBody start = GuestsEffect.StartBody.of(guest);
+    HostEffect.StartBody start = HostEffect.StartBody.of(guest);
     ProcessCommand.Ready ready = bodies.again(start, carried.body());
     if (ready.failed() == null) {
       toBeAdopted++;
@@ -164,7 +165,7 @@ final class HostActor {
           GuestProcess.adopted(shared, start, carried, ready, adopted));
     } else {
       handle(
-          new GuestsInput.BodyLost(
+          new HostInput.BodyLost(
               guest.id(),
               guest.incarnation(),
               InterruptionReasons.processLost(ready.failed().why()),
@@ -196,9 +197,9 @@ final class HostActor {
             }
             case TellChanges ignored -> tellChanges();
             case Warmed warmed -> {
-              GuestsInput.OfferIn offer = warming.remove(warmed.id());
+              HostInput.OfferIn offer = warming.remove(warmed.id());
               if (offer != null) {
-                handle(new GuestsInput.OfferIn(offer.source(), offer.offer(), warmed.lacks()));
+                handle(new HostInput.OfferIn(offer.source(), offer.offer(), warmed.lacks()));
               }
             }
             case Gone gone -> {
@@ -210,32 +211,32 @@ final class HostActor {
             case ProcessHost.MoveOut move -> moveOut(move);
             case ProcessHost.ModeChanged changed -> {
               mode = changed.mode();
-              handle(new GuestsInput.CapacityChanged(capacity, mode));
+              handle(new HostInput.CapacityChanged(capacity, mode));
             }
-            case ProcessHost.OwnerNeeds(var all) -> handle(new GuestsInput.OwnerNeeds(all));
+            case ProcessHost.OwnerNeeds(var all) -> handle(new HostInput.OwnerNeeds(all));
             case ProcessHost.MemberChanged changed ->
                 handle(
                     changed.reachable()
-                        ? new GuestsInput.ReportDue(changed.node())
-                        : new GuestsInput.NodeAway(changed.node()));
+                        ? new HostInput.ReportDue(changed.node())
+                        : new HostInput.NodeAway(changed.node()));
             case ProcessHost.Watch watch -> {
               watchers.add(watch.watcher());
               watch.watcher().tell(bodies.view(guests));
             }
             case ProcessHost.BlobsInUse ask -> ask.replyTo().tell(blobsInUse());
-            case ProcessHost.Freeze(var id, var by) -> handle(new GuestsInput.Freeze(id, by));
-            case ProcessHost.KeepRoom(var wish) -> handle(new GuestsInput.RoomKept(wish));
+            case ProcessHost.Freeze(var id, var by) -> handle(new HostInput.Freeze(id, by));
+            case ProcessHost.KeepRoom(var wish) -> handle(new HostInput.RoomKept(wish));
             case ProcessHost.Forget(var home, var replyTo) -> {
-              handle(new GuestsInput.HomeForgotten(home));
+              handle(new HostInput.HomeForgotten(home));
               replyTo.tell(Done.getInstance());
             }
             case ProcessHost.Succeed(var books, var replyTo) -> replyTo.tell(succeed(books));
             case ProcessHost.ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
             case ProcessHost.HandOver wish -> {
-              handle(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+              handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
               handing.begin(wish, bodies::close);
             }
-            case HandingOver.Step step -> {
+            case HostHandover.Step step -> {
               if (handing.take(step)) {
                 return handedOver();
               }
@@ -251,12 +252,12 @@ final class HostActor {
     switch (envelope.message()) {
       case OutputTaken taken ->
           tell(taken.id(), taken.incarnation(), new ProcessCommand.Taken(taken));
-      case Orders orders -> handle(new GuestsInput.OrdersIn(orders));
+      case Orders orders -> handle(new HostInput.OrdersIn(orders));
       case Offer offer -> offered(source, offer);
-      case OfferAnswer answer -> handle(new GuestsInput.OfferAnswerIn(answer));
-      case TakeImage take -> handle(new GuestsInput.TakeImageIn(source, take));
-      case ImageTaken taken -> handle(new GuestsInput.ImageTakenIn(taken));
-      case OfferWithdrawn withdrawn -> handle(new GuestsInput.OfferWithdrawnIn(withdrawn));
+      case OfferAnswer answer -> handle(new HostInput.OfferAnswerIn(answer));
+      case TakeImage take -> handle(new HostInput.TakeImageIn(source, take));
+      case ImageTaken taken -> handle(new HostInput.ImageTakenIn(taken));
+      case OfferWithdrawn withdrawn -> handle(new HostInput.OfferWithdrawnIn(withdrawn));
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
     }
@@ -266,7 +267,7 @@ final class HostActor {
    * Answered once all that the guest needs is here and waits: it runs on at the source until then.
    */
   private void offered(NodeName source, Offer offer) {
-    GuestsInput.OfferIn input = new GuestsInput.OfferIn(source, offer, bodies.unable(offer.spec()));
+    HostInput.OfferIn input = new HostInput.OfferIn(source, offer, bodies.unable(offer.spec()));
     if (input.unable() != null) {
       handle(input);
     } else if (warming.put(offer.id(), input) == null) {
@@ -295,14 +296,14 @@ final class HostActor {
         guests.obeyed().stream()
             .anyMatch(known -> known.home().equals(books.home()) && !books.isKnownAs(known));
     if (others) {
-      handle(new GuestsInput.HomeForgotten(books.home()));
+      handle(new HostInput.HomeForgotten(books.home()));
     }
     return others;
   }
 
-  private void handle(GuestsInput input) {
-    Now now = new Now(parts.clock().millis(), parts.bootClock().millis());
-    for (GuestsEffect effect : guests.handle(input, now)) {
+  private void handle(HostInput input) {
+    ClockReading now = new ClockReading(parts.clock().millis(), parts.bootClock().millis());
+    for (HostEffect effect : guests.handle(input, now)) {
       carryOut(effect);
     }
     handing.look();
@@ -318,43 +319,43 @@ final class HostActor {
     return Behaviors.ignore();
   }
 
-  private void carryOut(GuestsEffect effect) {
+  private void carryOut(HostEffect effect) {
     parts.passing().accept(effect);
     switch (effect) {
-      case GuestsEffect.Send send -> parts.post().send(send.to(), outgoing.asSent(send.message()));
-      case GuestsEffect.ReportSoon soon -> reportSoon(soon.home());
-      case GuestsEffect.StartBody start -> start(start);
-      case GuestsEffect.PauseBody pause -> tell(pause.id(), pause.incarnation(), pauseOf(pause));
-      case GuestsEffect.SaveBody(var id, var incarnation) ->
+      case HostEffect.Send send -> parts.post().send(send.to(), outgoing.asSent(send.message()));
+      case HostEffect.ReportSoon soon -> reportSoon(soon.home());
+      case HostEffect.StartBody start -> start(start);
+      case HostEffect.PauseBody pause -> tell(pause.id(), pause.incarnation(), pauseOf(pause));
+      case HostEffect.SaveBody(var id, var incarnation) ->
           tell(id, incarnation, new ProcessCommand.Checkpoint());
-      case GuestsEffect.RestBody(var id, var incarnation, var rests) ->
+      case HostEffect.RestBody(var id, var incarnation, var rests) ->
           tell(id, incarnation, new ProcessCommand.Rest(rests));
-      case GuestsEffect.ResumeBody resume ->
+      case HostEffect.ResumeBody resume ->
           tell(resume.id(), resume.incarnation(), new ProcessCommand.Resume());
-      case GuestsEffect.StopBody stop ->
+      case HostEffect.StopBody stop ->
           tell(
               stop.id(),
               stop.incarnation(),
               new ProcessCommand.Stop(stop.graceMillis(), stop.why()));
-      case GuestsEffect.KillBody kill ->
+      case HostEffect.KillBody kill ->
           tell(kill.id(), kill.incarnation(), new ProcessCommand.Kill(kill.why()));
-      case GuestsEffect.SetLease lease ->
+      case HostEffect.SetLease lease ->
           tell(
               lease.id(),
               lease.incarnation(),
               new ProcessCommand.SetLease(lease.deadlineBootMillis()));
-      case GuestsEffect.SignalBody signal ->
+      case HostEffect.SignalBody signal ->
           tell(signal.id(), signal.incarnation(), new ProcessCommand.Signal(signal.signal()));
-      case GuestsEffect.FetchImage fetch ->
+      case HostEffect.FetchImage fetch ->
           bodies.fetch(fetch).thenAccept(input -> context.getSelf().tell(new Told(input)));
-      case GuestsEffect.SpoolPut put -> late.put(put.guest(), nowMillis());
-      case GuestsEffect.SpoolDrop drop -> {
+      case HostEffect.SpoolPut put -> late.put(put.guest(), nowMillis());
+      case HostEffect.SpoolDrop drop -> {
         late.drop(drop.id(), drop.incarnation());
         tell(drop.id(), drop.incarnation(), new ProcessCommand.Forget());
       }
-      case GuestsEffect.RememberBooks books -> parts.memory().remember(books.books());
-      case GuestsEffect.MoveOver over -> moveOver(over);
-      case GuestsEffect.GuestsChanged ignored -> {
+      case HostEffect.RememberBooks books -> parts.memory().remember(books.books());
+      case HostEffect.MoveOver over -> moveOver(over);
+      case HostEffect.GuestsChanged ignored -> {
         if (!changesScheduled) {
           changesScheduled = true;
           timers.startSingleTimer(new TellChanges(), newsPause());
@@ -363,7 +364,7 @@ final class HostActor {
     }
   }
 
-  private ProcessCommand.Pause pauseOf(GuestsEffect.PauseBody pause) {
+  private ProcessCommand.Pause pauseOf(HostEffect.PauseBody pause) {
     Guest guest = guests.guest(pause.id(), pause.incarnation());
     boolean isMoving = guest != null && guest.move() != null;
     return new ProcessCommand.Pause(isMoving, isMoving ? guest.move().node() : null);
@@ -381,7 +382,7 @@ final class HostActor {
     }
   }
 
-  private void start(GuestsEffect.StartBody start) {
+  private void start(HostEffect.StartBody start) {
     Key key = new Key(start.id(), start.incarnation());
     ActorRef<ProcessCommand> process = adopt(key, GuestProcess.create(shared, start));
     bodies.prepare(start, process::tell);
@@ -417,7 +418,7 @@ final class HostActor {
 
   private void report(NodeName home) {
     reportedAtMillis.put(home, nowMillis());
-    handle(new GuestsInput.ReportDue(home));
+    handle(new HostInput.ReportDue(home));
   }
 
   /** For pauses between reports: never set back. */
@@ -432,7 +433,7 @@ final class HostActor {
       bodies.share(guests.all().stream().filter(Guest::bodyThere).count());
     }
     bodies.lookAtDisk();
-    handle(new GuestsInput.Tick());
+    handle(new HostInput.Tick());
     bodies.expectOnly(id -> warming.containsKey(id) || guests.expects(id));
     for (Guest due : late.due(nowMillis())) {
       keep(due);
@@ -453,11 +454,11 @@ final class HostActor {
   private void moveOut(ProcessHost.MoveOut move) {
     moves.computeIfAbsent(move.id(), each -> new ArrayList<>()).add(move.replyTo());
     handle(
-        new GuestsInput.MoveOut(
+        new HostInput.MoveOut(
             move.id(), move.target(), move.reason(), move.predictedGainSeconds()));
   }
 
-  private void moveOver(GuestsEffect.MoveOver over) {
+  private void moveOver(HostEffect.MoveOver over) {
     List<ActorRef<MoveOutcome>> waiting = moves.remove(over.id());
     if (waiting == null) {
       return;
@@ -481,16 +482,16 @@ final class HostActor {
   }
 
   private Set<String> blobsInUse() {
-    Set<String> names = Views.blobs(guests);
+    Set<String> names = GuestViews.blobs(guests);
     names.addAll(parts.memory().blobs());
     return names;
   }
 
   private void shutDown(Capacity capacity, ActorRef<Integer> replyTo) {
     shuttingDown = replyTo;
-    mode = GuestsInput.Mode.BLOCKED;
-    handle(new GuestsInput.CapacityChanged(capacity, mode));
-    handle(new GuestsInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
+    mode = HostInput.Mode.BLOCKED;
+    handle(new HostInput.CapacityChanged(capacity, mode));
+    handle(new HostInput.LeaveAll(InterruptionReasons.HOST_SHUTDOWN));
     endIfShutDown();
   }
 

@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import dev.mosey.program.worker.CheckpointPace;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.JobSpec;
@@ -101,10 +101,10 @@ public record HostSettings(
   }
 
   /** Reads {@code mosd.processes}; what is wrong goes to the problems of the section. */
-  public static HostSettings from(Section mosd) {
-    Section host = mosd.in("processes");
-    Section output = host.in("output");
-    Section checkpoint = host.in("checkpoint");
+  public static HostSettings from(ConfigSection mosd) {
+    ConfigSection host = mosd.in("processes");
+    ConfigSection output = host.in("output");
+    ConfigSection checkpoint = host.in("checkpoint");
     int away = (int) Math.min(output.bytes("spool-max", 0, Long.MAX_VALUE), 1 << 30);
     int window = window(output, away);
     Duration every = host.duration("report-every", Duration.ofMillis(50), Duration.ofSeconds(10));
@@ -126,13 +126,13 @@ public record HostSettings(
   }
 
   /** No more is under way to a home than may wait for one that is away. */
-  private static int window(Section output, int away) {
+  private static int window(ConfigSection output, int away) {
     int least = 2 * OUTPUT_CHUNK_BYTES;
     int window = (int) output.bytes("window", least, 16 << 20);
     return Math.min(window, Math.max(least, away));
   }
 
-  private static Duration pause(Section host, String key, Duration most) {
+  private static Duration pause(ConfigSection host, String key, Duration most) {
     Duration pause = host.duration(key, Duration.ZERO, Duration.ofSeconds(10));
     if (pause.compareTo(most) > 0) {
       host.refuse(
@@ -141,7 +141,7 @@ public record HostSettings(
     return pause;
   }
 
-  private static Java java(Section java) {
+  private static Java java(ConfigSection java) {
     String directory = java.text("trusted-directory");
     return new Java(
         java.text("command"),
@@ -166,6 +166,6 @@ public record HostSettings(
    * @throws IllegalArgumentException with one line that names every problem
    */
   public static HostSettings from(Config config) {
-    return Section.checked(config, HostSettings::from);
+    return ConfigSection.checked(config, HostSettings::from);
   }
 }

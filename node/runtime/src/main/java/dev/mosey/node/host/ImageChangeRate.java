@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.store.StoreException;
-import dev.mosey.node.stream.Differences;
+import dev.mosey.node.stream.BlockDelta;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
@@ -82,12 +82,12 @@ final class ImageChangeRate {
       if (now == null || before == null) {
         return;
       }
-      Long bytes = Differences.count(now, before, BLOCKS_MAX);
+      Long bytes = BlockDelta.count(now, before, BLOCKS_MAX);
       if (!bytes.equals(changed.put(id, bytes))) {
         news.run();
       }
     } catch (IOException | StoreException e) {
-      LOG.debug("event=images-not-compared id={} reason=\"{}\"", id, Lines.of(e));
+      LOG.debug("event=images-not-compared id={} reason=\"{}\"", id, ErrorMessages.of(e));
     }
   }
 

@@ -1,11 +1,12 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.BodyExit;
-import dev.mosey.node.keeper.BodyListener;
-import dev.mosey.node.keeper.BodyRefusal;
-import dev.mosey.node.keeper.BodySpec;
-import dev.mosey.node.keeper.BodyStream;
 import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.StartFailure;
+import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.keeper.WorkloadListener;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.node.store.BlobStore;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.protocol.id.NodeName;
@@ -92,7 +93,7 @@ public final class LinkProbe {
       long begin = System.nanoTime();
       CompletableFuture<Long> started = new CompletableFuture<>();
       keeper.spawn(
-          BodySpec.of("true").environment(Map.of("PATH", "/usr/bin:/bin")).build(),
+          WorkloadSpec.of("true").environment(Map.of("PATH", "/usr/bin:/bin")).build(),
           new Starting(started));
       seconds[i] = (started.join() - begin) / NANOS;
     }
@@ -105,35 +106,35 @@ public final class LinkProbe {
   }
 
   /** Notes when a body runs. */
-  private record Starting(CompletableFuture<Long> at) implements BodyListener {
+  private record Starting(CompletableFuture<Long> at) implements WorkloadListener {
     @Override
-    public void started(dev.mosey.node.keeper.KeeperBody body, long pid) {
+    public void started(KeeperWorkload body, long pid) {
       at.complete(System.nanoTime());
     }
 
     @Override
-    public void output(dev.mosey.node.keeper.KeeperBody body, BodyStream stream, byte[] bytes) {
+    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
       // it says nothing
     }
 
     @Override
-    public void exited(dev.mosey.node.keeper.KeeperBody body, BodyExit exit) {
+    public void exited(KeeperWorkload body, WorkloadExit exit) {
       // that is what it is for
     }
 
     @Override
-    public void refused(dev.mosey.node.keeper.KeeperBody body, BodyRefusal refusal) {
+    public void refused(KeeperWorkload body, StartFailure refusal) {
       at.completeExceptionally(
           new IllegalStateException("cannot start the test program: " + refusal));
     }
 
     @Override
-    public void lost(dev.mosey.node.keeper.KeeperBody body, String reason) {
+    public void lost(KeeperWorkload body, String reason) {
       at.completeExceptionally(new IllegalStateException("lost the test program: " + reason));
     }
 
     @Override
-    public void leaseLapsed(dev.mosey.node.keeper.KeeperBody body) {
+    public void leaseLapsed(KeeperWorkload body) {
       // it has none
     }
   }

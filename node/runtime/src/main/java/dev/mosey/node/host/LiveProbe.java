@@ -2,7 +2,7 @@ package dev.mosey.node.host;
 
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,8 +35,8 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
   }
 
   /** Of which kind this machine is. */
-  public MachineKind kind() {
-    return LiveKind.here().withCriu(criu).withXsaveBytes(xsaveBytes);
+  public MachineCompatibility kind() {
+    return CompatibilityProbe.here().withCriu(criu).withXsaveBytes(xsaveBytes);
   }
 
   /** Whether it can. */
@@ -73,7 +73,7 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
       }
       return read(new String(trial.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
     } catch (IOException e) {
-      return new LiveProbe("cannot run the test migration: " + Lines.of(e), null);
+      return new LiveProbe("cannot run the test migration: " + ErrorMessages.of(e), null);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       return new LiveProbe("the test migration was interrupted", null);

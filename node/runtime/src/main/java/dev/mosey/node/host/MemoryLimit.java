@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.BodyMemory;
+import dev.mosey.node.keeper.WorkloadMemory;
 import dev.mosey.policy.reason.ExitReasons;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -18,7 +18,7 @@ final class MemoryLimit {
 
   private final double mostMb;
   private final Executor blocking;
-  private final Consumer<BodyEvent> tell;
+  private final Consumer<WorkloadEvent> tell;
   private boolean looks;
   private long lookedNanos = System.nanoTime() - PAUSE_NANOS;
 
@@ -27,7 +27,7 @@ final class MemoryLimit {
    *
    * @param mostMb what was asked for; 0 = nothing was
    */
-  MemoryLimit(double mostMb, Executor blocking, Consumer<BodyEvent> tell) {
+  MemoryLimit(double mostMb, Executor blocking, Consumer<WorkloadEvent> tell) {
     this.mostMb = mostMb;
     this.blocking = blocking;
     this.tell = tell;
@@ -45,14 +45,14 @@ final class MemoryLimit {
       return;
     }
     looks = true;
-    blocking.execute(() -> looked(BodyMemory.of(pid.getAsLong()) / MIB));
+    blocking.execute(() -> looked(WorkloadMemory.of(pid.getAsLong()) / MIB));
   }
 
   private synchronized void looked(double usedMb) {
     looks = false;
     lookedNanos = System.nanoTime();
     if (usedMb > mostMb) {
-      tell.accept(new BodyEvent.Exceeds(ExitReasons.memoryLimit(usedMb, mostMb)));
+      tell.accept(new WorkloadEvent.Exceeds(ExitReasons.memoryLimit(usedMb, mostMb)));
     }
   }
 }

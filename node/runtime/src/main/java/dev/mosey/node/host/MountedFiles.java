@@ -4,7 +4,7 @@ import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.node.files.daemon.TaskMount;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.policy.end.Verdict;
+import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Exports;
@@ -30,12 +30,12 @@ final class MountedFiles {
    */
   record Order(HostMount mount, TaskMount beside) {}
 
-  private final BodyOrder order;
+  private final WorkloadRequest order;
   private final TaskMount task;
   private final boolean isOwn;
 
   /** Registers the attempt with its mount until {@link #release}. */
-  MountedFiles(BodyOrder order, Runnable onLost) {
+  MountedFiles(WorkloadRequest order, Runnable onLost) {
     this.order = order;
     this.isOwn = order.files().beside() == null;
     AttemptKey key = new AttemptKey(order.id().toString(), order.incarnation());
@@ -72,7 +72,7 @@ final class MountedFiles {
 
   /** Returns the task's final exit status, which is a failure if the home rejected a write. */
   Exit judge(Exit exit, TaskMount.Result result) {
-    boolean hasSucceeded = Verdict.of(exit) == Verdict.GOOD;
+    boolean hasSucceeded = ExitClassifier.of(exit) == ExitClassifier.GOOD;
     if (result.outcome() == Outcome.WRITE_FAILED) {
       return (hasSucceeded ? Exit.code(OWN_FAILURE) : exit)
           .withReason(ExitReasons.writeRejected(order.id().home(), result.reason()));

@@ -15,7 +15,7 @@ sealed interface ProcessCommand {
   non-sealed interface Own extends ProcessCommand {}
 
   /** The blobs that it needs are here, and its body is made; or {@code failed} says why not. */
-  record Ready(Function<Consumer<BodyEvent>, Body> body, BodyEvent.Refused failed)
+  record Ready(Function<Consumer<WorkloadEvent>, Workload> body, WorkloadEvent.Refused failed)
       implements ProcessCommand {}
 
   /**
@@ -58,7 +58,7 @@ sealed interface ProcessCommand {
   record Forget() implements ProcessCommand {}
 
   /** Tell what the next daemon needs to go on with it, and do nothing any more. */
-  record HandOver(Guest guest, Consumer<HandedOver.Carried> to) implements ProcessCommand {}
+  record HandOver(Guest guest, Consumer<HostHandoverState.Carried> to) implements ProcessCommand {}
 
   /** Hand over the output that the home has not taken: it is to outlive the daemon. */
   record Keep(Consumer<List<Output>> to) implements ProcessCommand {}

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.files.Resumption;
@@ -11,12 +11,12 @@ import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobSource;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.host.Capacity;
-import dev.mosey.policy.host.GuestsInput.Mode;
 import dev.mosey.policy.host.GuestsSettings;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -91,7 +91,7 @@ public final class ProcessHost {
    * @param capacity how much the node takes
    * @param settings the bounds
    * @param guests times of leases, reports and moves
-   * @param rules of "at most one": {@link Rules#SAFE}
+   * @param rules of "at most one": {@link SafetyRules#SAFE}
    * @param passing told of each effect before it is done
    * @param carried what the daemon before this one has handed over, or null
    * @param others of which kinds the other nodes are; null among them of who does not say
@@ -101,23 +101,23 @@ public final class ProcessHost {
    * @param rollback asks a task's home to roll its files back; null for a host without mounts
    */
   public record Parts(
-      Post post,
+      Transport post,
       String machine,
       Keeper keeper,
       BlobStore blobs,
       BlobSource source,
       Attachments attachments,
-      HostMemory memory,
+      HostStateStore memory,
       BootClock bootClock,
       InstantSource clock,
       Path directory,
       Capacity capacity,
       HostSettings settings,
       GuestsSettings guests,
-      Rules rules,
+      SafetyRules rules,
       Consumer<Object> passing,
-      HandedOver carried,
-      Supplier<List<MachineKind>> others,
+      HostHandoverState carried,
+      Supplier<List<MachineCompatibility>> others,
       Users users,
       JobFiles jobFiles,
       HostMounts mounts,
@@ -236,7 +236,7 @@ public final class ProcessHost {
    * @param over what the next daemon is to have, or null
    * @param refused why nothing can be handed over, or null
    */
-  public record Handing(HandedOver over, String refused) {}
+  public record Handing(HostHandoverState over, String refused) {}
 
   /**
    * How a move ended.

@@ -1,7 +1,7 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.host.BodyEvent.Packed;
-import dev.mosey.policy.end.Verdict;
+import dev.mosey.node.host.WorkloadEvent.Packed;
+import dev.mosey.policy.end.ExitClassifier;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.Trees;
@@ -36,16 +36,16 @@ final class WorkDirectory {
   record Left(Exit exit, Packed files) {}
 
   private final Staging staging;
-  private final BodyServices place;
+  private final WorkloadServices place;
   private final String user;
   private final Path path;
 
-  WorkDirectory(BodyOrder order, BodyServices place) {
+  WorkDirectory(WorkloadRequest order, WorkloadServices place) {
     this.staging = order.spec().staging();
     this.place = place;
     this.user = order.spec().user();
     boolean travels = order.spec().move() == MoveMode.LIVE;
-    this.path = (travels ? LiveSaving.travels(order) : order.directory()).resolve("work");
+    this.path = (travels ? CriuCheckpointer.travels(order) : order.directory()).resolve("work");
   }
 
   Path path() {
@@ -91,8 +91,8 @@ final class WorkDirectory {
       Packed packed = new Packed(place.blobs().put(image), DirectoryImage.FORMAT, -1, -1);
       return new Left(exit.cause() == null ? exit.without(missed) : exit, packed);
     } catch (IOException | RuntimeException e) {
-      Exit ended = Verdict.of(exit) == Verdict.GOOD ? Exit.code(OWN_FAILURE) : exit;
-      return new Left(ended.withReason(ExitReasons.resultsNotStored(Lines.of(e))), null);
+      Exit ended = ExitClassifier.of(exit) == ExitClassifier.GOOD ? Exit.code(OWN_FAILURE) : exit;
+      return new Left(ended.withReason(ExitReasons.resultsNotStored(ErrorMessages.of(e))), null);
     }
   }
 

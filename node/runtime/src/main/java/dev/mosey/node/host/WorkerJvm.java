@@ -6,15 +6,15 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import dev.mosey.node.keeper.BodyExit;
-import dev.mosey.node.keeper.BodyListener;
-import dev.mosey.node.keeper.BodyRefusal;
-import dev.mosey.node.keeper.BodySpec;
-import dev.mosey.node.keeper.BodyStream;
-import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperBody;
 import dev.mosey.node.keeper.KeeperException;
+import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.StartFailure;
+import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.keeper.WorkloadListener;
+import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.keeper.WorkloadStream;
 import dev.mosey.program.worker.Worker;
 import java.io.File;
 import java.io.IOException;
@@ -45,7 +45,7 @@ final class WorkerJvm {
               CBORFactory.class,
               Jdk8Module.class,
               JavaTimeModule.class)
-          .map(type -> ClassPlace.of(type).toString())
+          .map(type -> ClassLocation.of(type).toString())
           .distinct()
           .collect(Collectors.joining(":"));
 
@@ -53,7 +53,7 @@ final class WorkerJvm {
 
   /** Made by {@code libexec/make-caches}, if at all. */
   private static final Path SHIPPED_ARCHIVE =
-      ClassPlace.of(Worker.class).resolveSibling("cache").resolve(ARCHIVE);
+      ClassLocation.of(Worker.class).resolveSibling("cache").resolve(ARCHIVE);
 
   private final Keeper keeper;
   private final HostSettings settings;
@@ -97,8 +97,8 @@ final class WorkerJvm {
     command.add("-XX:ArchiveClassesAtExit=" + made);
     command.addAll(List.of("-cp", CLASS_PATH, Worker.class.getName(), Worker.TRAIN));
     try {
-      BodySpec.Builder spec =
-          BodySpec.of(command).directory(ownArchive.getParent()).nice(settings.nice());
+      WorkloadSpec.Builder spec =
+          WorkloadSpec.of(command).directory(ownArchive.getParent()).nice(settings.nice());
       keeper.spawn(spec.build(), new Training(made));
     } catch (KeeperException e) {
       LOG.debug("event=no-class-archive reason=\"{}\"", e.getMessage());
@@ -118,7 +118,7 @@ final class WorkerJvm {
   }
 
   /** What the keeper is to start: a worker of this kind. */
-  BodySpec spec(WorkerPool.Kind kind, long leaseBootMillis, List<String> arguments) {
+  WorkloadSpec spec(WorkerPool.Kind kind, long leaseBootMillis, List<String> arguments) {
     ArrayList<String> command = new ArrayList<>(java());
     Path archive = archive();
     if (Files.exists(archive)) {
@@ -130,7 +130,7 @@ final class WorkerJvm {
     command.addAll(settings.java().options());
     command.addAll(List.of("-cp", CLASS_PATH, Worker.class.getName()));
     command.addAll(arguments);
-    return BodySpec.of(command)
+    return WorkloadSpec.of(command)
         .as(kind.as())
         .environment(kind.environment())
         .directory(kind.directory())
@@ -142,7 +142,7 @@ final class WorkerJvm {
   }
 
   /** Puts the archive in its place when it was made whole. */
-  private final class Training implements BodyListener {
+  private final class Training implements WorkloadListener {
     private final Path made;
 
     Training(Path made) {
@@ -150,32 +150,32 @@ final class WorkerJvm {
     }
 
     @Override
-    public void started(KeeperBody body, long pid) {}
+    public void started(KeeperWorkload body, long pid) {}
 
     @Override
-    public void output(KeeperBody body, BodyStream stream, byte[] bytes) {
+    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
       body.grantOutput(bytes.length);
     }
 
     @Override
-    public void exited(KeeperBody body, BodyExit exit) {
+    public void exited(KeeperWorkload body, WorkloadExit exit) {
       try {
         if (!exit.signalled() && exit.value() == 0 && Files.exists(made)) {
           Files.setPosixFilePermissions(made, PosixFilePermissions.fromString("rw-r--r--"));
           Files.move(made, ownArchive, StandardCopyOption.ATOMIC_MOVE);
         }
       } catch (IOException e) {
-        LOG.debug("event=no-class-archive reason=\"{}\"", Lines.of(e));
+        LOG.debug("event=no-class-archive reason=\"{}\"", ErrorMessages.of(e));
       }
     }
 
     @Override
-    public void refused(KeeperBody body, BodyRefusal refusal) {}
+    public void refused(KeeperWorkload body, StartFailure refusal) {}
 
     @Override
-    public void lost(KeeperBody body, String reason) {}
+    public void lost(KeeperWorkload body, String reason) {}
 
     @Override
-    public void leaseLapsed(KeeperBody body) {}
+    public void leaseLapsed(KeeperWorkload body) {}
   }
 }

@@ -1,13 +1,13 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.BodyExit;
-import dev.mosey.node.keeper.BodyListener;
-import dev.mosey.node.keeper.BodyRefusal;
-import dev.mosey.node.keeper.BodyStream;
-import dev.mosey.node.keeper.BodyUsage;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperBody;
 import dev.mosey.node.keeper.KeeperException;
+import dev.mosey.node.keeper.KeeperWorkload;
+import dev.mosey.node.keeper.StartFailure;
+import dev.mosey.node.keeper.WorkloadExit;
+import dev.mosey.node.keeper.WorkloadListener;
+import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.keeper.WorkloadUsage;
 import dev.mosey.node.user.Account;
 import dev.mosey.program.worker.ToWorker;
 import dev.mosey.program.worker.Worker;
@@ -83,10 +83,10 @@ final class WorkerPool {
    * be written to it at once.
    *
    * @param id whose body it becomes
-   * @param leaseBootMillis as in {@link dev.mosey.node.host.KeeperBody#start}
+   * @param leaseBootMillis as in {@link dev.mosey.node.keeper.KeeperWorkload#start}
    * @throws KeeperException if none can be started
    */
-  KeeperBody take(ProcessId id, Kind kind, long leaseBootMillis, BodyListener listener) {
+  KeeperWorkload take(ProcessId id, Kind kind, long leaseBootMillis, WorkloadListener listener) {
     jvm.train();
     Idle ready = takeIdle(id, kind);
     if (ready != null) {
@@ -293,11 +293,11 @@ final class WorkerPool {
   }
 
   /** A JVM that waits; it passes on what it is told once somebody has adopted it. */
-  private final class Idle implements BodyListener {
+  private final class Idle implements WorkloadListener {
     final Kind kind;
     final CompletableFuture<Void> settled = new CompletableFuture<>();
-    private KeeperBody body;
-    private BodyListener listener;
+    private KeeperWorkload body;
+    private WorkloadListener listener;
     private boolean over;
 
     /** What it was asked to read, null when nothing was; complete when it has. */
@@ -310,7 +310,7 @@ final class WorkerPool {
       this.kind = kind;
     }
 
-    synchronized void began(KeeperBody spawned) {
+    synchronized void began(KeeperWorkload spawned) {
       body = spawned;
       if (over) {
         body.kill();
@@ -318,7 +318,7 @@ final class WorkerPool {
     }
 
     /** Whether it is still there. */
-    synchronized boolean adopt(BodyListener by) {
+    synchronized boolean adopt(WorkloadListener by) {
       if (over || body == null) {
         return false;
       }
@@ -330,11 +330,11 @@ final class WorkerPool {
     /** Has it read something before its task, if it takes the wish as a whole. */
     synchronized CompletableFuture<Void> read(byte[] frame) {
       boolean free = !over && listener == null && body != null;
-      if (!free || body.room(BodyStream.CONTROL) < frame.length) {
+      if (!free || body.room(WorkloadStream.CONTROL) < frame.length) {
         return CompletableFuture.completedFuture(null);
       }
       read = new CompletableFuture<>();
-      body.write(BodyStream.CONTROL, frame);
+      body.write(WorkloadStream.CONTROL, frame);
       return read;
     }
 
@@ -360,11 +360,11 @@ final class WorkerPool {
       settle();
     }
 
-    private synchronized BodyListener listener() {
+    private synchronized WorkloadListener listener() {
       return listener;
     }
 
-    private synchronized BodyListener listenerOrOver() {
+    private synchronized WorkloadListener listenerOrOver() {
       if (listener == null) {
         over = true;
       }
@@ -373,19 +373,19 @@ final class WorkerPool {
     }
 
     @Override
-    public void started(KeeperBody body, long pid) {}
+    public void started(KeeperWorkload body, long pid) {}
 
     @Override
-    public void output(KeeperBody body, BodyStream stream, byte[] bytes) {
-      BodyListener to = listener();
+    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
+      WorkloadListener to = listener();
       if (to != null) {
         to.output(body, stream, bytes);
       }
     }
 
     @Override
-    public void control(KeeperBody body, byte[] bytes) {
-      BodyListener to = listener();
+    public void control(KeeperWorkload body, byte[] bytes) {
+      WorkloadListener to = listener();
       if (to != null) {
         to.control(body, bytes);
       } else {
@@ -395,8 +395,8 @@ final class WorkerPool {
     }
 
     @Override
-    public void exited(KeeperBody body, BodyExit exit) {
-      BodyListener to = listenerOrOver();
+    public void exited(KeeperWorkload body, WorkloadExit exit) {
+      WorkloadListener to = listenerOrOver();
       if (to != null) {
         to.exited(body, exit);
       } else {
@@ -405,8 +405,8 @@ final class WorkerPool {
     }
 
     @Override
-    public void refused(KeeperBody body, BodyRefusal refusal) {
-      BodyListener to = listenerOrOver();
+    public void refused(KeeperWorkload body, StartFailure refusal) {
+      WorkloadListener to = listenerOrOver();
       if (to != null) {
         to.refused(body, refusal);
       } else {
@@ -415,8 +415,8 @@ final class WorkerPool {
     }
 
     @Override
-    public void lost(KeeperBody body, String reason) {
-      BodyListener to = listenerOrOver();
+    public void lost(KeeperWorkload body, String reason) {
+      WorkloadListener to = listenerOrOver();
       if (to != null) {
         to.lost(body, reason);
       } else {
@@ -425,24 +425,24 @@ final class WorkerPool {
     }
 
     @Override
-    public void leaseLapsed(KeeperBody body) {
-      BodyListener to = listener();
+    public void leaseLapsed(KeeperWorkload body) {
+      WorkloadListener to = listener();
       if (to != null) {
         to.leaseLapsed(body);
       }
     }
 
     @Override
-    public void room(KeeperBody body, BodyStream stream) {
-      BodyListener to = listener();
+    public void room(KeeperWorkload body, WorkloadStream stream) {
+      WorkloadListener to = listener();
       if (to != null) {
         to.room(body, stream);
       }
     }
 
     @Override
-    public void usage(KeeperBody body, BodyUsage usage) {
-      BodyListener to = listener();
+    public void usage(KeeperWorkload body, WorkloadUsage usage) {
+      WorkloadListener to = listener();
       if (to != null) {
         to.usage(body, usage);
       }

@@ -63,7 +63,7 @@ final class Frames {
   static final byte STOPPED = 77;
 
   /** No job says these of itself. */
-  private static final Set<String> OURS = Set.of(FenceSweep.VARIABLE, GROUPS, SESSION);
+  private static final Set<String> OURS = Set.of(OrphanSweep.VARIABLE, GROUPS, SESSION);
 
   private static final int KEPT_BYTES = 1 << 20;
 
@@ -130,23 +130,25 @@ final class Frames {
     frame(SET_LEASE, body, 8).putLong(nanos(bootMillis));
   }
 
-  void credit(long body, BodyStream stream, int bytes) {
+  void credit(long body, WorkloadStream stream, int bytes) {
     frame(CREDIT, body, 5).put((byte) stream.code()).putInt(bytes);
   }
 
-  void signal(long body, int number, KeeperBody.Scope scope) {
-    frame(SIGNAL, body, 2).put((byte) number).put((byte) (scope == KeeperBody.Scope.TREE ? 1 : 0));
+  void signal(long body, int number, KeeperWorkload.Scope scope) {
+    frame(SIGNAL, body, 2)
+        .put((byte) number)
+        .put((byte) (scope == KeeperWorkload.Scope.TREE ? 1 : 0));
   }
 
   /** One frame per 64 KiB. */
-  void input(long body, BodyStream stream, byte[] bytes) {
+  void input(long body, WorkloadStream stream, byte[] bytes) {
     for (int from = 0; from < bytes.length; from += CHUNK_BYTES) {
       int size = Math.min(CHUNK_BYTES, bytes.length - from);
       frame(INPUT, body, 1 + size).put((byte) stream.code()).put(bytes, from, size);
     }
   }
 
-  void streamEnd(long body, BodyStream stream) {
+  void streamEnd(long body, WorkloadStream stream) {
     frame(STREAM_END, body, 1).put((byte) stream.code());
   }
 
@@ -159,10 +161,10 @@ final class Frames {
   }
 
   /** The payload of a spawn frame; it may be larger than is allowed. */
-  static byte[] spawnPayload(BodySpec spec, String fence) {
+  static byte[] spawnPayload(WorkloadSpec spec, String fence) {
     byte[] directory = bytes(spec.directory() == null ? "" : spec.directory().toString());
     byte[] stdin =
-        bytes(spec.stdin() instanceof BodySpec.Input.FromFile f ? f.path().toString() : "");
+        bytes(spec.stdin() instanceof WorkloadSpec.Input.FromFile f ? f.path().toString() : "");
     byte[][] arguments = spec.command().stream().map(Frames::bytes).toArray(byte[][]::new);
     Stream<byte[]> given =
         spec.environment().entrySet().stream()
@@ -184,13 +186,13 @@ final class Frames {
     int rows = 0;
     int columns = 0;
     switch (spec.stdin()) {
-      case BodySpec.Input.FromPipe _ -> flags |= 1;
-      case BodySpec.Input.FromTerminal terminal -> {
+      case WorkloadSpec.Input.FromPipe _ -> flags |= 1;
+      case WorkloadSpec.Input.FromTerminal terminal -> {
         flags |= terminal.stderrApart() ? 12 : 4;
         rows = terminal.rows();
         columns = terminal.columns();
       }
-      case BodySpec.Input.FromFile _, BodySpec.Input.Nothing _ -> {}
+      case WorkloadSpec.Input.FromFile _, WorkloadSpec.Input.Nothing _ -> {}
     }
     payload
         .putLong(nanos(spec.leaseBootMillis()))
@@ -225,7 +227,7 @@ final class Frames {
       ours.add(GROUPS + "=" + as.groupNumbers());
       Keepers.sessions().ifPresent(by -> ours.add(SESSION + "=" + as.name() + "\n" + by));
     }
-    ours.add(FenceSweep.VARIABLE + "=" + fence);
+    ours.add(OrphanSweep.VARIABLE + "=" + fence);
     return ours.stream().map(Frames::bytes);
   }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * The keeper for machines without a C compiler: the same contract over {@link ProcessBuilder},
  * inside the daemon. It enforces leases and silence only while the daemon's JVM runs, and ends with
  * it only in an orderly stop; what a kill -9 leaves behind goes at the next start ({@link
- * FenceSweep}). What a body has started is found by a mark in its environment, so a program that
+ * OrphanSweep}). What a body has started is found by a mark in its environment, so a program that
  * detaches itself and drops its environment is missed. Exit statuses above 128 count as signals,
  * and CPU times are not known.
  */
@@ -46,7 +46,7 @@ final class JavaKeeper implements Keeper {
   private final Path scratch;
   private final Optional<Path> nice;
   private final Optional<Path> setsid;
-  private final ConcurrentHashMap<Long, JavaBody> bodies = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Long, JavaKeeperWorkload> bodies = new ConcurrentHashMap<>();
   private final AtomicLong lastBody = new AtomicLong();
   private final Thread atExit = new Thread(this::close, "keeper-at-exit");
   private final Object startLock = new Object();
@@ -77,9 +77,10 @@ final class JavaKeeper implements Keeper {
   }
 
   @Override
-  public KeeperBody spawn(BodySpec spec, BodyListener listener) {
-    JavaBody body = new JavaBody(lastBody.incrementAndGet(), spec, listener, this::forget);
-    Optional<BodyRefusal> refusal = refusal(spec);
+  public KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener) {
+    JavaKeeperWorkload body =
+        new JavaKeeperWorkload(lastBody.incrementAndGet(), spec, listener, this::forget);
+    Optional<StartFailure> refusal = refusal(spec);
     if (refusal.isPresent()) {
       body.refuse(refusal.get());
       return body;
@@ -94,55 +95,57 @@ final class JavaKeeper implements Keeper {
         return body;
       } catch (IOException e) {
         bodies.remove(body.id());
-        body.refuse(new BodyRefusal(BodyRefusal.Reason.NO_PROCESS, 0, e.getMessage()));
+        body.refuse(new StartFailure(StartFailure.Reason.NO_PROCESS, 0, e.getMessage()));
         return body;
       }
     }
   }
 
-  private void forget(JavaBody body) {
+  private void forget(JavaKeeperWorkload body) {
     bodies.remove(body.id());
   }
 
   /**
    * What stands in the way of a start, found by looking before it: there is no way to tell after.
    */
-  private Optional<BodyRefusal> refusal(BodySpec spec) {
+  private Optional<StartFailure> refusal(WorkloadSpec spec) {
     if (bodies.size() >= settings.bodiesMax()) {
       return refuse(
-          BodyRefusal.Reason.FULL, 0, "the node is already running its maximum number of programs");
+          StartFailure.Reason.FULL,
+          0,
+          "the node is already running its maximum number of programs");
     }
     if (spec.leaseBootMillis() != 0 && spec.leaseBootMillis() <= BootClock.system().millis()) {
-      return refuse(BodyRefusal.Reason.LEASE, 0, "the lease expired before the task could start");
+      return refuse(StartFailure.Reason.LEASE, 0, "the lease expired before the task could start");
     }
     Path directory = spec.directory() == null ? Path.of("") : spec.directory();
     if (!Files.isDirectory(directory)) {
-      return refuse(BodyRefusal.Reason.DIRECTORY, ENOENT, "No such file or directory");
+      return refuse(StartFailure.Reason.DIRECTORY, ENOENT, "No such file or directory");
     }
-    if (spec.stdin() instanceof BodySpec.Input.FromFile file
+    if (spec.stdin() instanceof WorkloadSpec.Input.FromFile file
         && !Files.isReadable(directory.resolve(file.path()))) {
-      return refuse(BodyRefusal.Reason.INPUT, ENOENT, "No such file or directory");
+      return refuse(StartFailure.Reason.INPUT, ENOENT, "No such file or directory");
     }
     if (spec.as() != null) {
       return refuse(
-          BodyRefusal.Reason.USER,
+          StartFailure.Reason.USER,
           0,
           "running as the job's user requires mosd-keeper, which is not installed");
     }
-    if (spec.stdin() instanceof BodySpec.Input.FromTerminal) {
+    if (spec.stdin() instanceof WorkloadSpec.Input.FromTerminal) {
       return refuse(
-          BodyRefusal.Reason.LIMIT, 0, "a terminal requires mosd-keeper, which is not installed");
+          StartFailure.Reason.LIMIT, 0, "a terminal requires mosd-keeper, which is not installed");
     }
     if (!spec.limits().isEmpty()) {
       return refuse(
-          BodyRefusal.Reason.LIMIT,
+          StartFailure.Reason.LIMIT,
           0,
           "resource limits require mosd-keeper, which is not installed");
     }
     for (var variable : spec.environment().entrySet()) {
       if (!ByteText.isText(variable.getKey() + variable.getValue())) {
         return refuse(
-            BodyRefusal.Reason.LIMIT,
+            StartFailure.Reason.LIMIT,
             0,
             "the environment variable "
                 + variable.getKey()
@@ -152,15 +155,15 @@ final class JavaKeeper implements Keeper {
     return programRefusal(spec, directory);
   }
 
-  private static Optional<BodyRefusal> programRefusal(BodySpec spec, Path directory) {
+  private static Optional<StartFailure> programRefusal(WorkloadSpec spec, Path directory) {
     String program = spec.command().getFirst();
     if (program.contains("/")) {
       Path path = directory.resolve(program);
       if (!Files.exists(path)) {
-        return refuse(BodyRefusal.Reason.NOT_FOUND, ENOENT, "No such file or directory");
+        return refuse(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
       }
       if (!isProgram(path)) {
-        return refuse(BodyRefusal.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
+        return refuse(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
       }
       return Optional.empty();
     }
@@ -170,14 +173,14 @@ final class JavaKeeper implements Keeper {
     }
     for (String element : path.split(":", -1)) {
       if (!program.isEmpty() && Files.exists(directory.resolve(element).resolve(program))) {
-        return refuse(BodyRefusal.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
+        return refuse(StartFailure.Reason.NOT_EXECUTABLE, EACCES, "Permission denied");
       }
     }
-    return refuse(BodyRefusal.Reason.NOT_FOUND, ENOENT, "No such file or directory");
+    return refuse(StartFailure.Reason.NOT_FOUND, ENOENT, "No such file or directory");
   }
 
-  private static Optional<BodyRefusal> refuse(BodyRefusal.Reason reason, int errno, String text) {
-    return Optional.of(new BodyRefusal(reason, errno, text));
+  private static Optional<StartFailure> refuse(StartFailure.Reason reason, int errno, String text) {
+    return Optional.of(new StartFailure(reason, errno, text));
   }
 
   private static boolean isProgram(Path path) {
@@ -198,15 +201,15 @@ final class JavaKeeper implements Keeper {
   }
 
   /** What is put before a command: lower priority and a session of its own. */
-  private List<String> prefix(BodySpec spec) {
+  private List<String> prefix(WorkloadSpec spec) {
     List<String> prefix = new ArrayList<>();
     if (spec.nice() > 0) {
       nice.ifPresent(
           path -> prefix.addAll(List.of(path.toString(), "-n", Integer.toString(spec.nice()))));
     }
     setsid.ifPresent(path -> prefix.add(path.toString()));
-    String first = softLimits(spec.environment().getOrDefault(BodySpec.LIMITS, ""));
-    String umask = spec.environment().getOrDefault(BodySpec.UMASK, "");
+    String first = softLimits(spec.environment().getOrDefault(WorkloadSpec.LIMITS, ""));
+    String umask = spec.environment().getOrDefault(WorkloadSpec.UMASK, "");
     if (umask.matches("[0-7]{1,4}")) {
       first += "umask " + umask + "; ";
     }
@@ -241,7 +244,7 @@ final class JavaKeeper implements Keeper {
 
   @Override
   public void requestUsage() {
-    bodies.values().forEach(JavaBody::reportUsage);
+    bodies.values().forEach(JavaKeeperWorkload::reportUsage);
   }
 
   private void watch() {
@@ -276,7 +279,7 @@ final class JavaKeeper implements Keeper {
   }
 
   private void end(String reason) {
-    List<JavaBody> last;
+    List<JavaKeeperWorkload> last;
     synchronized (startLock) {
       if (ended) {
         return;
@@ -286,7 +289,7 @@ final class JavaKeeper implements Keeper {
     }
     last.forEach(body -> body.lose(reason));
     long started = System.nanoTime();
-    while (!last.stream().allMatch(JavaBody::isReported)
+    while (!last.stream().allMatch(JavaKeeperWorkload::isReported)
         && System.nanoTime() - started < END_PATIENCE.toNanos()) {
       LockSupport.parkNanos(WATCH_PERIOD.toNanos());
     }

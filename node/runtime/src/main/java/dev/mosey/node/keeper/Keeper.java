@@ -27,11 +27,11 @@ public interface Keeper extends AutoCloseable {
   }
 
   /**
-   * Starts a body. It may be refused later: {@link BodyListener#refused}.
+   * Starts a body. It may be refused later: {@link WorkloadListener#refused}.
    *
    * @throws KeeperException if the keeper has ended, is too far behind, or the request is too large
    */
-  KeeperBody spawn(BodySpec spec, BodyListener listener);
+  KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener);
 
   /**
    * Says that the daemon is alive. To be called by whoever's silence should end the bodies (an
@@ -39,22 +39,22 @@ public interface Keeper extends AutoCloseable {
    */
   void heartbeat();
 
-  /** Asks for {@link BodyListener#usage} of every body: one pass over {@code /proc} for all. */
+  /** Asks for {@link WorkloadListener#usage} of every body: one pass over {@code /proc} for all. */
   void requestUsage();
 
   /** How far it can be relied upon. */
   Supervision supervision();
 
   /** Where bodies run that ask for memory or cores. */
-  default BodyGroups groups() {
-    return BodyGroups.none("the task supervisor does not support cgroups");
+  default WorkloadCgroups groups() {
+    return WorkloadCgroups.none("the task supervisor does not support cgroups");
   }
 
   /**
    * Tells of a body that an earlier program has left, from now on; before {@link #goOn}. What had
    * to be told of it meanwhile is told then.
    */
-  default KeeperBody adopt(long id, BodyListener listener) {
+  default KeeperWorkload adopt(long id, WorkloadListener listener) {
     throw new KeeperException(
         KeeperException.Reason.ENDED, "the previous daemon left no tasks to take over");
   }
@@ -69,7 +69,7 @@ public interface Keeper extends AutoCloseable {
    * @param patience how long the bodies wait for {@link #goOn} of the next one; then they end
    * @throws KeeperException when the bodies can't be handed over
    */
-  default Handed handOver(Duration patience) {
+  default KeeperHandoverState handOver(Duration patience) {
     throw new KeeperException(
         KeeperException.Reason.ENDED,
         "tasks under " + supervision().text() + " cannot be handed over to a new daemon");
@@ -79,7 +79,7 @@ public interface Keeper extends AutoCloseable {
    * What the next program is to have, once nobody here asks anything of a body any more: with what
    * was asked since {@link #handOver}, which the next one passes on.
    */
-  default Handed complete(Handed handed) {
+  default KeeperHandoverState complete(KeeperHandoverState handed) {
     return handed;
   }
 

@@ -56,7 +56,7 @@ sealed interface KeeperProcess {
    *
    * @throws IOException when {@code /proc} does not show them
    */
-  default Handed handed(long lastBody) throws IOException {
+  default KeeperHandoverState handed(long lastBody) throws IOException {
     Map<Integer, String> ours = pipes("self");
     Map<Integer, String> its = pipes(Long.toString(pid()));
     Set<String> shared = Set.copyOf(its.values());
@@ -78,7 +78,7 @@ sealed interface KeeperProcess {
     if (to < 0 || from < 0 || complaints < 0) {
       throw new IOException("cannot find the pipes to mosd-keeper");
     }
-    return new Handed(
+    return new KeeperHandoverState(
         pid(),
         SystemCalls.duplicate(to),
         SystemCalls.duplicate(from),
@@ -156,7 +156,7 @@ sealed interface KeeperProcess {
 
   /** Left behind by the program whose place this one has taken: a child of this process as well. */
   record Adopted(
-      Handed as,
+      KeeperHandoverState as,
       OutputStream toKeeper,
       InputStream fromKeeper,
       InputStream complaints,
@@ -167,7 +167,7 @@ sealed interface KeeperProcess {
      *
      * @throws IOException when they are not there
      */
-    static Adopted of(Handed as) throws IOException {
+    static Adopted of(KeeperHandoverState as) throws IOException {
       FileOutputStream to = new FileOutputStream("/proc/self/fd/" + as.toKeeper());
       FileInputStream from = new FileInputStream("/proc/self/fd/" + as.fromKeeper());
       FileInputStream complaints = new FileInputStream("/proc/self/fd/" + as.complaints());

@@ -1,6 +1,6 @@
 package dev.mosey.node.keeper;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public record KeeperSettings(
   private static final int QUEUE_BYTES_MAX = 1 << 30;
 
   /** Reads the section {@code mosd.keeper}; what is wrong in it goes to its problems. */
-  public static KeeperSettings read(Section section) {
+  public static KeeperSettings read(ConfigSection section) {
     return new KeeperSettings(
         section.isAuto("path") ? Optional.empty() : Optional.of(Path.of(section.text("path"))),
         section.duration("silence-limit", Duration.ofMillis(100), Duration.ofHours(24)),

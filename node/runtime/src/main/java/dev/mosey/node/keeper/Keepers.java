@@ -46,7 +46,7 @@ public final class Keepers {
    * @throws KeeperException if it is not there any more
    */
   public static Keeper adopt(
-      Handed handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
+      KeeperHandoverState handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
     return NativeKeeper.adopt(handed, settings, fence, onEnd);
   }
 
@@ -55,7 +55,7 @@ public final class Keepers {
    * the distribution) or class folder (the build tree).
    */
   public static Path programs() {
-    return ClassPlace.of(Keepers.class).resolveSibling(PROGRAMS);
+    return ClassLocation.of(Keepers.class).resolveSibling(PROGRAMS);
   }
 
   /**

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Three threads: one writes what callers have put into a queue (so that nobody ever waits for
  * the pipe), one reads and calls back, one passes the keeper's complaints to the log. When the
- * keeper ends, its wardens kill what they run; it is made sure of by {@link FenceSweep} before the
+ * keeper ends, its wardens kill what they run; it is made sure of by {@link OrphanSweep} before the
  * bodies are reported as lost.
  *
  * <p>The keeper watches the daemon by its heartbeats, and the daemon the keeper by the answers: one
@@ -48,7 +48,7 @@ final class NativeKeeper implements Keeper {
   private final String fence;
   private final Consumer<String> onEnd;
   private final KeeperProcess process;
-  private final ConcurrentHashMap<Long, NativeBody> bodies = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Long, NativeKeeperWorkload> bodies = new ConcurrentHashMap<>();
   private final AtomicLong lastBody = new AtomicLong();
   private final CountDownLatch welcomed = new CountDownLatch(1);
   private final CountDownLatch handed = new CountDownLatch(1);
@@ -59,7 +59,7 @@ final class NativeKeeper implements Keeper {
   private boolean toBeGreeted;
 
   /** What that program has left, or null. */
-  private Handed before;
+  private KeeperHandoverState before;
 
   /** The next program takes it over: its pipes stay open. */
   private volatile boolean handing;
@@ -96,7 +96,7 @@ final class NativeKeeper implements Keeper {
     try {
       ProcessBuilder builder = new ProcessBuilder(List.of(binary.toString()));
       // So that a sweep also finds a keeper that was stopped, with all that hangs below it.
-      builder.environment().put(FenceSweep.VARIABLE, fence);
+      builder.environment().put(OrphanSweep.VARIABLE, fence);
       KeeperProcess.Started process = new KeeperProcess.Started(builder.start());
       keeper = new NativeKeeper(settings, fence, onEnd, process);
     } catch (IOException e) {
@@ -113,7 +113,7 @@ final class NativeKeeper implements Keeper {
    * @throws KeeperException if it is not there any more
    */
   static NativeKeeper adopt(
-      Handed handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
+      KeeperHandoverState handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
     try {
       NativeKeeper keeper =
           new NativeKeeper(settings, fence, onEnd, KeeperProcess.Adopted.of(handed));
@@ -145,8 +145,8 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public KeeperBody adopt(long id, BodyListener listener) {
-    NativeBody body = new NativeBody(id, listener, this);
+  public KeeperWorkload adopt(long id, WorkloadListener listener) {
+    NativeKeeperWorkload body = new NativeKeeperWorkload(id, listener, this);
     if (before != null && before.rooms() != null && before.rooms().containsKey(id)) {
       body.stdinRoom(before.rooms().get(id));
     }
@@ -164,7 +164,7 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public Handed handOver(Duration patience) {
+  public KeeperHandoverState handOver(Duration patience) {
     synchronized (queueLock) {
       if (ended) {
         throw new KeeperException(
@@ -191,11 +191,11 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public Handed complete(Handed left) {
+  public KeeperHandoverState complete(KeeperHandoverState left) {
     Map<Long, Integer> rooms = new HashMap<>();
-    for (NativeBody body : bodies.values()) {
-      int room = body.room(BodyStream.STDIN);
-      if (room != KeeperBody.INPUT_WINDOW_BYTES) {
+    for (NativeKeeperWorkload body : bodies.values()) {
+      int room = body.room(WorkloadStream.STDIN);
+      if (room != KeeperWorkload.INPUT_WINDOW_BYTES) {
         rooms.put(body.id(), room);
       }
     }
@@ -230,7 +230,7 @@ final class NativeKeeper implements Keeper {
   // ---- what callers ask ----
 
   @Override
-  public KeeperBody spawn(BodySpec spec, BodyListener listener) {
+  public KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener) {
     byte[] payload = Frames.spawnPayload(spec, fence);
     if (payload.length > settings.frameBytesMax()) {
       throw new KeeperException(
@@ -238,7 +238,8 @@ final class NativeKeeper implements Keeper {
           "the command and its environment are too large: %d bytes (limit: %d)"
               .formatted(payload.length, settings.frameBytesMax()));
     }
-    NativeBody body = new NativeBody(lastBody.incrementAndGet(), listener, this);
+    NativeKeeperWorkload body =
+        new NativeKeeperWorkload(lastBody.incrementAndGet(), listener, this);
     synchronized (queueLock) {
       if (ended) {
         throw new KeeperException(
@@ -451,7 +452,7 @@ final class NativeKeeper implements Keeper {
         }
       }
       case Frames.EXITED, Frames.REFUSED, Frames.LOST -> {
-        NativeBody body = bodies.remove(id);
+        NativeKeeperWorkload body = bodies.remove(id);
         if (body != null) {
           body.tell(type, payload);
         } else if (!isOfBefore(id)) {
@@ -460,7 +461,7 @@ final class NativeKeeper implements Keeper {
         }
       }
       default -> {
-        NativeBody body = bodies.get(id);
+        NativeKeeperWorkload body = bodies.get(id);
         if (body != null) {
           body.tell(type, payload);
         } else if (!isOfBefore(id)) {
@@ -490,7 +491,7 @@ final class NativeKeeper implements Keeper {
     if (!process.onExit().isDone()) {
       awaitExit();
     }
-    FenceSweep.Result swept = FenceSweep.sweep(fence);
+    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
     String text =
         closing.get() && complaint.isEmpty() ? "the task supervisor was shut down" : endReason();
     if (!swept.left().isEmpty()) {
@@ -498,7 +499,7 @@ final class NativeKeeper implements Keeper {
       LOG.error("event=survivors processes=\"{}\"", swept.left());
     }
     String reason = text;
-    for (NativeBody body : List.copyOf(bodies.values())) {
+    for (NativeKeeperWorkload body : List.copyOf(bodies.values())) {
       bodies.remove(body.id());
       body.lost(reason);
     }

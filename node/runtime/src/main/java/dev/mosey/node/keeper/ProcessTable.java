@@ -212,7 +212,7 @@ final class ProcessTable {
   }
 
   /** What these processes use; those that have ended meanwhile use nothing. */
-  static BodyUsage usage(Set<Long> pids) {
+  static WorkloadUsage usage(Set<Long> pids) {
     long ticks = 0;
     long kilobytes = 0;
     int count = 0;
@@ -234,7 +234,7 @@ final class ProcessTable {
         // It has ended.
       }
     }
-    return new BodyUsage(ticks * TICK_MICROS, kilobytes << 10, count);
+    return new WorkloadUsage(ticks * TICK_MICROS, kilobytes << 10, count);
   }
 
   /** The number of the user who runs it; {@link #NOBODY} when it has ended. */

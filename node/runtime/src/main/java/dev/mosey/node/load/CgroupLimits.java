@@ -23,7 +23,7 @@ final class CgroupLimits implements AutoCloseable {
   private final List<Path> cpu = new ArrayList<>();
   private final List<Path> cpuset = new ArrayList<>();
   private final List<Path> memory = new ArrayList<>();
-  private final Map<Path, LimitedGroup> limited = new LinkedHashMap<>();
+  private final Map<Path, LimitedCgroup> limited = new LinkedHashMap<>();
   private final List<String> unreadLimits = new ArrayList<>();
   private final List<String> unreadGroups;
   private double cores;
@@ -106,7 +106,7 @@ final class CgroupLimits implements AutoCloseable {
     for (Path group : memory) {
       long memoryBytes = bytes(text(group.resolve("memory.limit_in_bytes")));
       long withSwap = bytes(text(group.resolve("memory.memsw.limit_in_bytes")));
-      boolean bounded = withSwap < LimitedGroup.NO_LIMIT && memoryBytes <= withSwap;
+      boolean bounded = withSwap < LimitedCgroup.NO_LIMIT && memoryBytes <= withSwap;
       limit(group, true, false, memoryBytes, bounded ? withSwap - memoryBytes : Long.MAX_VALUE);
     }
     cores = tightest == Double.MAX_VALUE ? 0 : tightest;
@@ -114,9 +114,9 @@ final class CgroupLimits implements AutoCloseable {
 
   private void limit(
       Path group, boolean versionOne, boolean quota, long memoryBytes, long swapBytes) {
-    if (quota || Math.min(memoryBytes, swapBytes) < LimitedGroup.NO_LIMIT) {
+    if (quota || Math.min(memoryBytes, swapBytes) < LimitedCgroup.NO_LIMIT) {
       limited
-          .computeIfAbsent(group, path -> new LimitedGroup(path, versionOne))
+          .computeIfAbsent(group, path -> new LimitedCgroup(path, versionOne))
           .limit(memoryBytes, swapBytes);
     } else if (limited.containsKey(group)) {
       limited.remove(group).close();
@@ -130,25 +130,25 @@ final class CgroupLimits implements AutoCloseable {
 
   /** MiB of memory that may be used; {@link Long#MAX_VALUE} = no limit found. */
   long memoryMb() {
-    return least(LimitedGroup::memoryMb);
+    return least(LimitedCgroup::memoryMb);
   }
 
   /** MiB still free in the group that has least; {@link Long#MAX_VALUE} = no limit found. */
   long memoryFreeMb() {
-    return least(LimitedGroup::memoryFreeMb);
+    return least(LimitedCgroup::memoryFreeMb);
   }
 
   /** MiB of swap that may be used; {@link Long#MAX_VALUE} = no limit found. */
   long swapMb() {
-    return least(LimitedGroup::swapMb);
+    return least(LimitedCgroup::swapMb);
   }
 
   /** The same of which nothing is used; {@link Long#MAX_VALUE} = no limit found. */
   long swapFreeMb() {
-    return least(LimitedGroup::swapFreeMb);
+    return least(LimitedCgroup::swapFreeMb);
   }
 
-  private long least(ToLongFunction<LimitedGroup> figure) {
+  private long least(ToLongFunction<LimitedCgroup> figure) {
     return limited.values().stream().mapToLong(figure).min().orElse(Long.MAX_VALUE);
   }
 
@@ -225,6 +225,6 @@ final class CgroupLimits implements AutoCloseable {
 
   @Override
   public void close() {
-    limited.values().forEach(LimitedGroup::close);
+    limited.values().forEach(LimitedCgroup::close);
   }
 }

@@ -1,12 +1,12 @@
 package dev.mosey.node.load;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.home.Home;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.policy.gossip.GossipPolicy;
-import dev.mosey.policy.gossip.UseTable;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.gossip.UsageTable;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.LoadTable;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -142,9 +142,9 @@ public final class LoadMonitor {
    */
   public record Parts(
       LoadSettings settings,
-      Post post,
+      Transport post,
       MachineProbe machine,
-      KeptFigures kept,
+      LoadStateFiles kept,
       OptionalDouble setSpeed,
       DoubleSupplier calibration,
       BootClock clock,
@@ -169,8 +169,8 @@ public final class LoadMonitor {
   private final NodeName self;
   private final GossipPolicy gossip;
   private final LoadTable table;
-  private final OwnLoad own;
-  private final UseTable use;
+  private final LocalLoad own;
+  private final UsageTable use;
   private Tunes tunes;
   private Set<NodeName> members;
   private Set<NodeName> unreachable = Set.of();
@@ -203,11 +203,11 @@ public final class LoadMonitor {
     this.gossip =
         new GossipPolicy(settings.averageAgeSteps(), settings.windowMin(), settings.windowMax());
     this.table = new LoadTable(settings.tableCapacity(), settings.urgentRepeats());
-    this.use = new UseTable(parts.post().self());
+    this.use = new UsageTable(parts.post().self());
     this.tunes = new Tunes(parts.kept().tunes());
     OptionalDouble speed = parts.setSpeed().isPresent() ? parts.setSpeed() : parts.kept().speed();
     this.own =
-        new OwnLoad(
+        new LocalLoad(
             parts.post().self(),
             settings.cores(),
             speed.orElse(STANDARD_SPEED),

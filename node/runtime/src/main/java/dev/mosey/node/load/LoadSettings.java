@@ -1,6 +1,6 @@
 package dev.mosey.node.load;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
@@ -31,7 +31,7 @@ public record LoadSettings(
   private static final int WINDOW_MOST = 160;
 
   /** Reads the section; what is wrong goes to its problems. */
-  public static LoadSettings read(Section section) {
+  public static LoadSettings read(ConfigSection section) {
     LoadSettings settings =
         new LoadSettings(
             section.duration("sample-interval", Duration.ofMillis(100), Duration.ofMinutes(1)),

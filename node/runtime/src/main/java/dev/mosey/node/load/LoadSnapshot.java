@@ -1,6 +1,6 @@
 package dev.mosey.node.load;
 
-import dev.mosey.policy.gossip.ClusterUse;
+import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.protocol.load.LoadReport;
 import java.util.List;
 
@@ -15,7 +15,7 @@ import java.util.List;
  * @param atMillis that moment, on the boot clock
  */
 public record LoadSnapshot(
-    LoadReport own, LoadReport belief, List<Known> others, ClusterUse use, long atMillis) {
+    LoadReport own, LoadReport belief, List<Known> others, ClusterUsage use, long atMillis) {
   public LoadSnapshot {
     others = List.copyOf(others);
   }

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 public record LoadView(
     NodeName self,
     LoadTable table,
-    OwnLoad owned,
+    LocalLoad owned,
     Tunes inForce,
     GossipPolicy gossip,
     int members,

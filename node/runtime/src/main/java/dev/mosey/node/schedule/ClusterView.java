@@ -2,11 +2,11 @@ package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.node.load.LoadSnapshot;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.InFlightLoad;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.balance.Underway;
-import dev.mosey.policy.gossip.ClusterUse;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.gossip.ClusterUsage;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.policy.load.Loads;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.protocol.id.NodeName;
@@ -30,7 +30,7 @@ final class ClusterView {
   private static final long HEARD_MILLIS = 10_000;
 
   private final NodeName self;
-  private final Underway<Object> underway;
+  private final InFlightLoad<Object> underway;
   private final Function<NodeName, Resources> has;
   private Set<NodeName> members = Set.of();
   private Set<NodeName> unreachable = Set.of();
@@ -58,7 +58,7 @@ final class ClusterView {
     this.self = self;
     this.has = has;
     this.underway =
-        new Underway<>(
+        new InFlightLoad<>(
             settings.visibleAfter().toMillis(), settings.movePatience().toMillis(), UNDERWAY_MAX);
   }
 
@@ -73,8 +73,8 @@ final class ClusterView {
   }
 
   /** What the machine must be on which a live program goes on that runs at this node; or null. */
-  MachineKind needsAt(NodeName node) {
-    MachineKind kind = MachineKind.in(has(node));
+  MachineCompatibility needsAt(NodeName node) {
+    MachineCompatibility kind = MachineCompatibility.in(has(node));
     return kind == null ? null : kind.carried();
   }
 
@@ -164,15 +164,15 @@ final class ClusterView {
   }
 
   /** What users have used, and what would start next at each home. */
-  ClusterUse use() {
-    return loads == null ? ClusterUse.NONE : loads.use();
+  ClusterUsage use() {
+    return loads == null ? ClusterUsage.NONE : loads.use();
   }
 
   boolean known() {
     return loads != null;
   }
 
-  Underway<Object> underway() {
+  InFlightLoad<Object> underway() {
     return underway;
   }
 

@@ -1,23 +1,23 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.QueueHead;
-import dev.mosey.policy.place.Asked;
-import dev.mosey.policy.place.GivenOfLate;
 import dev.mosey.policy.place.HeldOffers;
 import dev.mosey.policy.place.HeldOffers.Credit;
-import dev.mosey.policy.place.NextInLine;
-import dev.mosey.policy.place.Obstacles;
+import dev.mosey.policy.place.NextJobSelector;
+import dev.mosey.policy.place.OfferedCapacity;
+import dev.mosey.policy.place.PendingPlacements;
 import dev.mosey.policy.place.Placement;
-import dev.mosey.policy.place.Room;
-import dev.mosey.policy.place.RoomWishes;
-import dev.mosey.policy.place.Standstill;
+import dev.mosey.policy.place.PlacementObstacles;
+import dev.mosey.policy.place.QueueStallDetector;
+import dev.mosey.policy.place.RecentPlacements;
+import dev.mosey.policy.place.ReservationRequests;
 import dev.mosey.policy.place.WarmHosts;
 import dev.mosey.protocol.api.WhyView.Candidate;
 import dev.mosey.protocol.id.JobId;
@@ -46,9 +46,9 @@ final class JobPlacement {
 
   private final NodeName self;
   private final ScheduleSettings settings;
-  private final Standstill standstill = new Standstill();
+  private final QueueStallDetector standstill = new QueueStallDetector();
   private final HeldOffers credits;
-  private Asked asked;
+  private PendingPlacements asked;
   private LoadProbes enquiring;
 
   /** Starts by host that it has not counted as accepted, oldest first. */
@@ -61,9 +61,9 @@ final class JobPlacement {
   private long invitations;
   private long acceptedHere;
   private final WarmHosts warm = new WarmHosts();
-  private final GivenOfLate given = new GivenOfLate();
-  private final RoomWishes wishes = new RoomWishes();
-  private final NextInLine line = new NextInLine();
+  private final RecentPlacements given = new RecentPlacements();
+  private final ReservationRequests wishes = new ReservationRequests();
+  private final NextJobSelector line = new NextJobSelector();
   private NodeName wishedAt;
   private Enquiry wished;
   private long wishedMillis;
@@ -82,7 +82,7 @@ final class JobPlacement {
   /** Nothing has been offered, asked for or placed: hosts repeat what they offer. */
   private void beginAnew() {
     credits.forget();
-    asked = new Asked(settings.placingMax().toMillis());
+    asked = new PendingPlacements(settings.placingMax().toMillis());
     enquiring = new LoadProbes(self, settings);
     flights.clear();
   }
@@ -106,11 +106,11 @@ final class JobPlacement {
 
   /** By the same measure as {@code mosq why}. */
   private boolean hasRoom(QueueHead head, ClusterView picture, long nowMillis) {
-    List<Room> rooms = new ArrayList<>(rooms(picture, nowMillis));
+    List<OfferedCapacity> rooms = new ArrayList<>(rooms(picture, nowMillis));
     rooms.removeIf(room -> !picture.allows(self, room.state().name()));
     rooms.removeIf(room -> head.avoids(room.state()));
     rooms.removeIf(room -> head.shun().contains(room.state().name()));
-    return Obstacles.explain(head.id(), head.spec(), Map.of(), rooms).stream()
+    return PlacementObstacles.explain(head.id(), head.spec(), Map.of(), rooms).stream()
         .anyMatch(Candidate::could);
   }
 
@@ -168,7 +168,7 @@ final class JobPlacement {
 
   /** Asks hosts how they are before the next round, where that matters; whether any was asked. */
   boolean enquire(
-      Post post,
+      Transport post,
       ClusterView picture,
       BalancePolicy policy,
       RandomGenerator random,
@@ -217,8 +217,8 @@ final class JobPlacement {
     rounds++;
     List<QueueHead> open = asked.without(heads, nowMillis);
     boolean full = open.stream().anyMatch(head -> head.now() || !head.shun().isEmpty());
-    List<Room> rooms = new ArrayList<>();
-    for (Room room : rooms(picture, nowMillis)) {
+    List<OfferedCapacity> rooms = new ArrayList<>();
+    for (OfferedCapacity room : rooms(picture, nowMillis)) {
       if (picture.allows(self, room.state().name())
           && room.state().open()
           && !credits.isSilent(room.state().name())
@@ -281,7 +281,7 @@ final class JobPlacement {
       }
       List<String> obstacles = new ArrayList<>();
       for (NodeName host : picture.hosts()) {
-        MachineKind kind = MachineKind.in(picture.has(host));
+        MachineCompatibility kind = MachineCompatibility.in(picture.has(host));
         if (kind != null && head.spec().mayRunOn(host)) {
           obstacles.add(head.needs().obstacle(host.value(), kind));
         }
@@ -299,16 +299,16 @@ final class JobPlacement {
    * What to tell hosts of the room that they are to keep for the first job that fits nowhere; when
    * that changes, and from time to time, since a wish lapses.
    */
-  Map<NodeName, Enquiry> wishes(ClusterView picture, Times now) {
-    List<Room> rooms = List.of();
-    if (!blocked.isEmpty() && !RoomWishes.isUsual(blocked.getFirst().spec().resources())) {
+  Map<NodeName, Enquiry> wishes(ClusterView picture, SchedulerTime now) {
+    List<OfferedCapacity> rooms = List.of();
+    if (!blocked.isEmpty() && !ReservationRequests.isUsual(blocked.getFirst().spec().resources())) {
       rooms =
           rooms(picture, now.boot()).stream()
               .filter(room -> picture.allows(self, room.state().name()))
               .filter(room -> !credits.isSilent(room.state().name()))
               .toList();
     }
-    RoomWishes.Wish wish = wishes.next(self, blocked, rooms).orElse(null);
+    ReservationRequests.Wish wish = wishes.next(self, blocked, rooms).orElse(null);
     Map<NodeName, Enquiry> enquiries = new HashMap<>();
     if (wishedAt != null && (wish == null || !wish.host().equals(wishedAt))) {
       enquiries.put(wishedAt, new Enquiry());
@@ -362,9 +362,9 @@ final class JobPlacement {
    * What may be placed where: the loads that are known, with the credits that hosts have given. A
    * host of which no load is known yet, or only that of an earlier session, counts as idle.
    */
-  List<Room> rooms(ClusterView picture, long nowMillis) {
+  List<OfferedCapacity> rooms(ClusterView picture, long nowMillis) {
     Map<NodeName, NodeState> states = picture.exported(nowMillis);
-    List<Room> rooms = new ArrayList<>();
+    List<OfferedCapacity> rooms = new ArrayList<>();
     credits
         .now(nowMillis)
         .forEach(
@@ -375,14 +375,15 @@ final class JobPlacement {
               }
               if (state.host().equals(credit.host())) {
                 rooms.add(
-                    new Room(state, credit.slots(), credit.free(), credit.ahead(), credit.kept()));
+                    new OfferedCapacity(
+                        state, credit.slots(), credit.free(), credit.ahead(), credit.kept()));
               }
             });
     // Hosts that gave no credit are named with none, so that `why` can speak of them.
     states.forEach(
         (name, state) -> {
           if (rooms.stream().noneMatch(room -> room.state().name().equals(name))) {
-            rooms.add(new Room(state, 0, Resources.NONE, 0));
+            rooms.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
           }
         });
     return rooms;

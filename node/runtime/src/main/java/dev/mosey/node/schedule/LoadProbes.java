@@ -3,7 +3,7 @@ package dev.mosey.node.schedule;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.NodeState;
 import dev.mosey.policy.home.QueueHead;
-import dev.mosey.policy.place.Enquiries;
+import dev.mosey.policy.place.ProbeSelector;
 import dev.mosey.protocol.id.NodeName;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,7 +65,7 @@ final class LoadProbes {
             .toList();
     int tasks = (heads.size() > 1 ? heads.size() : head.count()) + (head.now() ? ofLate : 0);
     List<NodeName> whom =
-        Enquiries.whom(
+        ProbeSelector.whom(
                 policy,
                 self,
                 candidates,

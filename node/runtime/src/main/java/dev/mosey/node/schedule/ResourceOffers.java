@@ -1,18 +1,18 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.Guests;
 import dev.mosey.node.host.ProcessHost.Phase;
-import dev.mosey.policy.gossip.ClusterUse;
-import dev.mosey.policy.place.FreeRoom;
-import dev.mosey.policy.place.HomeTurns;
-import dev.mosey.policy.place.HomeTurns.Claim;
-import dev.mosey.policy.place.HomeTurns.Division;
-import dev.mosey.policy.place.HomeTurns.Share;
-import dev.mosey.policy.place.Invitees;
-import dev.mosey.policy.place.RoomKeeping;
+import dev.mosey.policy.gossip.ClusterUsage;
+import dev.mosey.policy.place.BackfillReservation;
+import dev.mosey.policy.place.FreeCapacity;
+import dev.mosey.policy.place.HomeFairShare;
+import dev.mosey.policy.place.HomeFairShare.Claim;
+import dev.mosey.policy.place.HomeFairShare.Division;
+import dev.mosey.policy.place.HomeFairShare.Share;
+import dev.mosey.policy.place.OfferRecipients;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.load.LoadReport;
@@ -35,8 +35,8 @@ import java.util.random.RandomGenerator;
 final class ResourceOffers {
   private final HostId self;
   private final ScheduleSettings settings;
-  private final RoomKeeping keeping;
-  private final HomeTurns turns;
+  private final BackfillReservation keeping;
+  private final HomeFairShare turns;
   private Guests guests;
   private NextJob nextHere;
   private long waitingHere;
@@ -51,8 +51,8 @@ final class ResourceOffers {
   ResourceOffers(HostId self, ScheduleSettings settings) {
     this.self = self;
     this.settings = settings;
-    this.keeping = new RoomKeeping(settings.invitationAgeMax().toMillis());
-    this.turns = new HomeTurns(self.node(), keeping);
+    this.keeping = new BackfillReservation(settings.invitationAgeMax().toMillis());
+    this.turns = new HomeFairShare(self.node(), keeping);
   }
 
   void guests(Guests changed) {
@@ -60,7 +60,7 @@ final class ResourceOffers {
   }
 
   /** For what a home wishes room to be kept here, or null; whether others are offered less now. */
-  boolean wish(NodeName home, RoomWish wish, Times now) {
+  boolean wish(NodeName home, RoomWish wish, SchedulerTime now) {
     return keeping.wish(home, wish, now.boot());
   }
 
@@ -75,7 +75,7 @@ final class ResourceOffers {
     return held;
   }
 
-  private Division divide(List<LoadReport> others, ClusterUse use, int room, Times now) {
+  private Division divide(List<LoadReport> others, ClusterUsage use, int room, SchedulerTime now) {
     List<Claim> claims = new ArrayList<>();
     if (nextHere != null) {
       claims.add(new Claim(self.node(), nextHere, waitingHere, placed(self.node())));
@@ -87,7 +87,7 @@ final class ResourceOffers {
         claims.add(new Claim(home, next, report.waiting(), placed(home)));
       }
     }
-    FreeRoom free = new FreeRoom(slots(room), guests.free(), ahead(room));
+    FreeCapacity free = new FreeCapacity(slots(room), guests.free(), ahead(room));
     Division division =
         room > 0
             ? turns.divide(free, () -> running(now), claims, use, now.boot())
@@ -104,19 +104,19 @@ final class ResourceOffers {
     return guests.placedByHome().getOrDefault(home, 0L);
   }
 
-  private List<RoomKeeping.Running> running(Times now) {
+  private List<BackfillReservation.Running> running(SchedulerTime now) {
     return guests.guests().stream()
         .filter(guest -> guest.phase() != Phase.LEFT)
-        .map(guest -> RoomKeeping.Running.of(guest.spec(), cameAt(guest, now), now.wall()))
+        .map(guest -> BackfillReservation.Running.of(guest.spec(), cameAt(guest, now), now.wall()))
         .toList();
   }
 
-  private static long cameAt(GuestView guest, Times now) {
+  private static long cameAt(GuestView guest, SchedulerTime now) {
     return guest.phase() == Phase.ARRIVING ? now.wall() : guest.arrivedAtMillis();
   }
 
   /** Tells the host for what room is kept, if that is another wish than it was told last. */
-  void tell(Consumer<ProcessHost.Command> host, Times now) {
+  void tell(Consumer<ProcessHost.Command> host, SchedulerTime now) {
     RoomWish first =
         keeping
             .first(now.boot())
@@ -147,8 +147,8 @@ final class ResourceOffers {
       ClusterView picture,
       int room,
       Predicate<NodeName> admits,
-      Times now,
-      Post post) {
+      SchedulerTime now,
+      Transport post) {
     LoadReport own = picture.own(now.boot());
     if (guests == null || own == null) {
       return;
@@ -189,7 +189,7 @@ final class ResourceOffers {
       ClusterView picture,
       int room,
       Predicate<NodeName> admits,
-      Times now,
+      SchedulerTime now,
       RandomGenerator random) {
     if (guests == null) {
       return Map.of();
@@ -198,7 +198,8 @@ final class ResourceOffers {
     Division division = divide(others, picture.use(), room, now);
     List<NodeName> names = others.stream().map(report -> report.host().node()).toList();
     Map<NodeName, Share> shares =
-        Invitees.choose(self.node(), division, names, invited, settings.invitations(), random);
+        OfferRecipients.choose(
+            self.node(), division, names, invited, settings.invitations(), random);
     Map<NodeName, Invitation> invitations = new LinkedHashMap<>();
     Set<NodeName> inviting = new TreeSet<>();
     shares.forEach(

@@ -1,10 +1,10 @@
 package dev.mosey.node.schedule;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import dev.mosey.policy.balance.FreezeRules;
-import dev.mosey.policy.owner.GuestDoor;
+import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.GuestHours;
-import dev.mosey.policy.partner.OwnersFirst;
+import dev.mosey.policy.partner.PreemptionPolicy;
 import java.time.Duration;
 
 /**
@@ -48,8 +48,8 @@ public record ScheduleSettings(
     long ledgerBytes,
     int ledgerLines,
     FreezeRules freeze,
-    OwnersFirst.Rules owners,
-    GuestDoor.Rules door) {
+    PreemptionPolicy.Rules owners,
+    GuestAdmission.Rules door) {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration HOUR = Duration.ofHours(1);
   private static final double LOAD_MOST = 10_000;
@@ -62,7 +62,7 @@ public record ScheduleSettings(
    *
    * @param guests the section that says when they are let in
    */
-  public static ScheduleSettings read(Section section, Section guests) {
+  public static ScheduleSettings read(ConfigSection section, ConfigSection guests) {
     ScheduleSettings settings =
         new ScheduleSettings(
             section.whole("look-ahead", 0, 10_000),
@@ -93,15 +93,15 @@ public record ScheduleSettings(
     return settings;
   }
 
-  private static OwnersFirst.Rules owners(Section section) {
-    return new OwnersFirst.Rules(
+  private static PreemptionPolicy.Rules owners(ConfigSection section) {
+    return new PreemptionPolicy.Rules(
         section.duration("wait", Duration.ZERO, MINUTE).toMillis(),
         section.duration("patience", Duration.ofSeconds(1), HOUR).toMillis(),
         section.duration("rest", Duration.ofSeconds(1), HOUR).toMillis(),
         section.whole("at-once", 1, 1_000));
   }
 
-  private static GuestDoor.Rules door(Section section) {
+  private static GuestAdmission.Rules door(ConfigSection section) {
     Duration idle = section.duration("when-idle", Duration.ZERO, Duration.ofDays(30));
     if (idle.isPositive() && idle.compareTo(IDLE_LEAST) < 0) {
       section.refuse(
@@ -112,14 +112,14 @@ public record ScheduleSettings(
           "use at least 10s, or 0s to ignore keyboard activity");
     }
     GuestHours hours = section.parsed("hours", GuestHours::parse);
-    return new GuestDoor.Rules(
+    return new GuestAdmission.Rules(
         idle.toMillis(),
         hours == null ? GuestHours.ALWAYS : hours,
         section.number("own-load-below", 0, LOAD_MOST),
         section.duration("leave-after", Duration.ZERO, Duration.ofDays(365)).toMillis());
   }
 
-  private static FreezeRules freeze(Section section) {
+  private static FreezeRules freeze(ConfigSection section) {
     double above = section.number("above-load", 0, LOAD_MOST);
     double below = section.number("below-load", 0, LOAD_MOST);
     if (above > 0 && below >= above) {

@@ -3,18 +3,18 @@ package dev.mosey.node.schedule;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.load.LoadSnapshot;
-import dev.mosey.node.schedule.KeptMode.Switches;
+import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.Link;
+import dev.mosey.policy.balance.LinkMeasurement;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.QueueHead;
-import dev.mosey.policy.host.GuestsInput.Mode;
-import dev.mosey.policy.owner.GuestDoor;
-import dev.mosey.policy.place.HomeTurns;
+import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.owner.GuestAdmission;
+import dev.mosey.policy.place.HomeFairShare;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.id.NodeName;
@@ -101,7 +101,7 @@ public final class Scheduler {
       implements Command {}
 
   /** The way to another node has been measured. */
-  public record LinkMeasured(NodeName to, Link link) implements Command {}
+  public record LinkMeasured(NodeName to, LinkMeasurement link) implements Command {}
 
   /**
    * Switches this node; kept over restarts.
@@ -159,20 +159,20 @@ public final class Scheduler {
 
   private record MoveEnded(MoveOutcome outcome) implements Command {}
 
-  private record FateKnown(ProcessId id, Optional<Fate> fate) implements Command {}
+  private record FateKnown(ProcessId id, Optional<TaskOutcome> fate) implements Command {}
 
   private final ActorContext<Command> context;
   private final TimerScheduler<Command> timers;
-  private final SchedulerParts parts;
+  private final SchedulerDependencies parts;
   private final NodeName self;
   private final ClusterView picture;
   private final JobPlacement placing;
   private final ResourceOffers inviting;
-  private final OutgoingMoves moves;
-  private final FreezingByHost freezing;
-  private final OwnersHere owners;
-  private final Doorkeeper door;
-  private final List<Evacuating> evacuations = new ArrayList<>();
+  private final OutgoingMigrations moves;
+  private final OverloadFreezer freezing;
+  private final Preemptor owners;
+  private final OwnerActivityGate door;
+  private final List<EvacuationProgress> evacuations = new ArrayList<>();
   private final ActorRef<MoveOutcome> outcomes;
   private Tunes tunes = Tunes.DEFAULTS;
   private BalancePolicy policy = BalancePolicy.of(tunes);
@@ -183,13 +183,13 @@ public final class Scheduler {
   private long invitedAtMillis;
 
   /** Starts its rounds at once. */
-  public static Behavior<Command> create(SchedulerParts parts) {
+  public static Behavior<Command> create(SchedulerDependencies parts) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new Scheduler(context, timers, parts).running()));
   }
 
   private Scheduler(
-      ActorContext<Command> context, TimerScheduler<Command> timers, SchedulerParts parts) {
+      ActorContext<Command> context, TimerScheduler<Command> timers, SchedulerDependencies parts) {
     this.context = context;
     this.timers = timers;
     this.parts = parts;
@@ -199,11 +199,12 @@ public final class Scheduler {
     this.picture = new ClusterView(self, settings, parts.has());
     this.placing = new JobPlacement(self, settings);
     this.inviting = new ResourceOffers(parts.post().self(), settings);
-    this.freezing = new FreezingByHost(self, settings.freeze());
-    this.owners = new OwnersHere(self, settings.owners());
-    this.door = new Doorkeeper(self, settings.door());
+    this.freezing = new OverloadFreezer(self, settings.freeze());
+    this.owners = new Preemptor(self, settings.owners());
+    this.door = new OwnerActivityGate(self, settings.door());
     this.moves =
-        new OutgoingMoves(self, settings, parts.ledger(), parts.costs(), parts.wall().instant());
+        new OutgoingMigrations(
+            self, settings, parts.ledger(), parts.costs(), parts.wall().instant());
     this.outcomes = context.messageAdapter(MoveOutcome.class, MoveEnded::new);
     this.switches = parts.kept().read();
     timers.startTimerWithFixedDelay(new Repeat(), settings.invitationInterval());
@@ -270,7 +271,7 @@ public final class Scheduler {
         Duration patience =
             m.patience() == null ? parts.settings().evacuationPatience() : m.patience();
         long until = now().boot() + patience.toMillis();
-        evacuations.add(new Evacuating(m.reason(), m.whose(), until, m.replyTo()));
+        evacuations.add(new EvacuationProgress(m.reason(), m.whose(), until, m.replyTo()));
         parts.mode().accept(Mode.DRAINING); // nobody shall send here what is being sent away
         inviteSoon();
         evacuate();
@@ -292,8 +293,8 @@ public final class Scheduler {
     placeSoon();
   }
 
-  private Times now() {
-    return new Times(parts.clock().millis(), parts.wall().millis());
+  private SchedulerTime now() {
+    return new SchedulerTime(parts.clock().millis(), parts.wall().millis());
   }
 
   private <T> void answer(Read<T> read) {
@@ -330,7 +331,7 @@ public final class Scheduler {
     LoadReport own = picture.own(now);
     LocalDateTime clock = LocalDateTime.ofInstant(parts.wall().instant(), ZoneId.systemDefault());
     double ownLoad = own == null ? 0 : own.foreign();
-    if (door.look(new GuestDoor.Seen(clock, idleMillis, ownLoad), now)) {
+    if (door.look(new GuestAdmission.Seen(clock, idleMillis, ownLoad), now)) {
       tellMode();
       inviteAll();
     }
@@ -427,7 +428,7 @@ public final class Scheduler {
               }
             });
     if (inviting.isHeld() && !timers.isTimerActive(new TurnOver())) {
-      timers.startSingleTimer(new TurnOver(), Duration.ofMillis(HomeTurns.PATIENCE_MILLIS));
+      timers.startSingleTimer(new TurnOver(), Duration.ofMillis(HomeFairShare.PATIENCE_MILLIS));
     }
   }
 
@@ -442,7 +443,7 @@ public final class Scheduler {
   }
 
   private void round() {
-    Times now = now();
+    SchedulerTime now = now();
     policy = policy.seeing(picture.exported(now.boot()).values(), now.boot());
     moves.silent(now.boot()).forEach(this::ended);
     if (picture.known() && evacuations.isEmpty()) {
@@ -537,7 +538,7 @@ public final class Scheduler {
     }
   }
 
-  private boolean evacuated(Evacuating evacuation) {
+  private boolean evacuated(EvacuationProgress evacuation) {
     return evacuation.step(
         moves,
         ids -> leavesFor(ids, evacuation.reason),

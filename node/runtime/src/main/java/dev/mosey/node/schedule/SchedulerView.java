@@ -1,14 +1,14 @@
 package dev.mosey.node.schedule;
 
 import dev.mosey.node.host.ProcessHost.GuestView;
-import dev.mosey.node.schedule.KeptMode.Switches;
+import dev.mosey.node.schedule.NodeModeFile.Switches;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.BalancePolicy;
-import dev.mosey.policy.balance.MachineKind;
-import dev.mosey.policy.balance.Prospect;
+import dev.mosey.policy.balance.MachineCompatibility;
+import dev.mosey.policy.balance.MoveEstimate;
 import dev.mosey.policy.place.BestNodes;
-import dev.mosey.policy.place.Obstacles;
-import dev.mosey.policy.place.Room;
+import dev.mosey.policy.place.OfferedCapacity;
+import dev.mosey.policy.place.PlacementObstacles;
 import dev.mosey.policy.reason.NodeReasons;
 import dev.mosey.protocol.api.LinkView;
 import dev.mosey.protocol.api.MoveView;
@@ -35,13 +35,13 @@ import java.util.function.Predicate;
 public record SchedulerView(
     Switches switches,
     MoveLedger ledger,
-    OutgoingMoves owned,
+    OutgoingMigrations owned,
     JobPlacement placing,
     ResourceOffers inviting,
     ClusterView picture,
     BalancePolicy policy,
     NodeName self,
-    Times now) {
+    SchedulerTime now) {
   /** What moves from here to other nodes cost, as far as it is known. */
   public List<LinkView> links() {
     return owned.costs().all(Instant.ofEpochMilli(now.wall())).entrySet().stream()
@@ -79,7 +79,7 @@ public record SchedulerView(
   }
 
   /** What a move of a process from here to each of the others would bring. */
-  public List<Prospect> prospects(ProcessId id) {
+  public List<MoveEstimate> prospects(ProcessId id) {
     return owned.prospects(id, picture, policy, now);
   }
 
@@ -91,9 +91,9 @@ public record SchedulerView(
    * @param needs what the machine must be on which it goes on; null = any
    */
   public List<WhyView.Candidate> candidates(
-      JobId job, JobSpec spec, Map<NodeName, Reason> refused, MachineKind needs) {
+      JobId job, JobSpec spec, Map<NodeName, Reason> refused, MachineCompatibility needs) {
     Map<NodeName, Reason> all = new HashMap<>(refused);
-    for (Room room : rooms()) {
+    for (OfferedCapacity room : rooms()) {
       String obstacle = needs == null ? null : needs.obstacle(room.state());
       String forbidden = picture.refusal(self, room.state().name());
       if (forbidden != null) {
@@ -103,14 +103,14 @@ public record SchedulerView(
       }
     }
     long stoodStill = job == null ? 0 : placing.stoodStillMillis(job, now.boot());
-    return Obstacles.explain(job, spec, all, rooms()).stream()
+    return PlacementObstacles.explain(job, spec, all, rooms()).stream()
         .map(each -> each.could() && stoodStill > 0 ? triedAnew(each, stoodStill) : each)
         .map(this::closed)
         .toList();
   }
 
   /** What the machine must be on which a live program goes on that runs at this node; or null. */
-  public MachineKind needsAt(NodeName node) {
+  public MachineCompatibility needsAt(NodeName node) {
     return picture.needsAt(node);
   }
 
@@ -137,7 +137,7 @@ public record SchedulerView(
     return new WhyView.Candidate(could.node(), true, could.why() + since, false);
   }
 
-  private List<Room> rooms() {
+  private List<OfferedCapacity> rooms() {
     return placing.rooms(picture, now.boot()).stream()
         .sorted(Comparator.comparing(room -> room.state().name()))
         .toList();
@@ -148,11 +148,11 @@ public record SchedulerView(
    * more is known of it.
    */
   public Optional<String> hopeless(JobSpec spec) {
-    List<Room> rooms = rooms();
+    List<OfferedCapacity> rooms = rooms();
     Set<NodeName> unknown = new TreeSet<>(picture.hosts());
     rooms.forEach(room -> unknown.remove(room.state().name()));
     boolean mayTurnOut = unknown.stream().anyMatch(spec::mayRunOn);
-    return mayTurnOut ? Optional.empty() : Obstacles.hopeless(spec, rooms);
+    return mayTurnOut ? Optional.empty() : PlacementObstacles.hopeless(spec, rooms);
   }
 
   /**

@@ -133,7 +133,7 @@ public final class Backup {
   /**
    * Brings the stores of a backup into a data directory, before {@link DataDirectory#open}. What
    * was there is kept beside as {@code replaced-TIME}. The identity then says {@link
-   * Identity#restored}.
+   * DataDirectoryIdentity#restored}.
    *
    * @param now becomes part of the new epoch and session
    * @throws StoreException CORRUPT if the backup is damaged (nothing has changed), IN_USE,
@@ -143,7 +143,7 @@ public final class Backup {
     DataDirectory.prepare(dataDirectory, DataDirectory.FileSystemType.real());
     try (DirectoryLock _ = DirectoryLock.take(dataDirectory)) {
       finishRestore(dataDirectory);
-      Identity identity = check(backup);
+      DataDirectoryIdentity identity = check(backup);
       Path incoming = dataDirectory.resolve(INCOMING);
       deleteTree(incoming);
       copyTree(backup, incoming);
@@ -160,7 +160,7 @@ public final class Backup {
   }
 
   /** Compares every file with the manifest; the identity comes back. */
-  private static Identity check(Path backup) throws IOException {
+  private static DataDirectoryIdentity check(Path backup) throws IOException {
     String manifest =
         new AtomicFile(backup.resolve(MANIFEST))
             .readText()
@@ -183,7 +183,7 @@ public final class Backup {
       }
     }
     AtomicFile identity = new AtomicFile(backup.resolve("identity"));
-    return Identity.parse(identity.readText().orElse(""), identity.path().toString());
+    return DataDirectoryIdentity.parse(identity.readText().orElse(""), identity.path().toString());
   }
 
   /** Steps 3 to 5, as far as they are still to be done. */
@@ -194,7 +194,7 @@ public final class Backup {
       return;
     }
     Optional<Instant> restoredAt =
-        Identity.parse(identity.get(), pending.path().toString()).restoredAt();
+        DataDirectoryIdentity.parse(identity.get(), pending.path().toString()).restoredAt();
     Path incoming = dataDirectory.resolve(INCOMING);
     Path replaced = replaced(dataDirectory, restoredAt.orElseThrow());
     try {

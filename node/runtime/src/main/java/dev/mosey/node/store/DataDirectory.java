@@ -80,17 +80,17 @@ public final class DataDirectory implements AutoCloseable {
   private final String place;
   private final DirectoryLock lock;
   private final AtomicFile identityFile;
-  private final SpaceWatch space;
+  private final DiskSpaceMonitor space;
   private final boolean isNew;
-  private Identity identity;
+  private DataDirectoryIdentity identity;
 
   private DataDirectory(
       Path path,
       DirectoryLock lock,
       AtomicFile identityFile,
-      Identity identity,
+      DataDirectoryIdentity identity,
       boolean isNew,
-      SpaceWatch space) {
+      DiskSpaceMonitor space) {
     this.path = path;
     this.place = placeOf(path);
     this.lock = lock;
@@ -136,13 +136,14 @@ public final class DataDirectory implements AutoCloseable {
     try {
       Backup.finishRestore(path);
       AtomicFile file = new AtomicFile(path.resolve("identity"));
-      Optional<Identity> identity =
-          file.readText().map(text -> Identity.parse(text, file.path().toString()));
-      Identity next = next(path, name, identity, random);
+      Optional<DataDirectoryIdentity> identity =
+          file.readText().map(text -> DataDirectoryIdentity.parse(text, file.path().toString()));
+      DataDirectoryIdentity next = next(path, name, identity, random);
       file.writeText(next.toText());
       Ballast ballast = new Ballast(path.resolve("ballast"), settings.ballastBytes(), random);
-      SpaceWatch space =
-          new SpaceWatch(() -> path.toFile().getUsableSpace(), System::nanoTime, ballast, settings);
+      DiskSpaceMonitor space =
+          new DiskSpaceMonitor(
+              () -> path.toFile().getUsableSpace(), System::nanoTime, ballast, settings);
       return new DataDirectory(path, lock, file, next, identity.isEmpty(), space);
     } catch (RuntimeException e) {
       closeQuietly(lock);
@@ -181,8 +182,8 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static Identity next(
-      Path path, NodeName name, Optional<Identity> found, RandomGenerator random) {
+  private static DataDirectoryIdentity next(
+      Path path, NodeName name, Optional<DataDirectoryIdentity> found, RandomGenerator random) {
     if (found.isEmpty()) {
       if (Files.exists(path.resolve("books"))) {
         throw StoreException.corrupt(
@@ -191,9 +192,10 @@ public final class DataDirectory implements AutoCloseable {
             null);
       }
       String storeId = "%016x".formatted(random.nextLong());
-      return new Identity(name, storeId, 1, Optional.of(placeOf(path)), Optional.empty());
+      return new DataDirectoryIdentity(
+          name, storeId, 1, Optional.of(placeOf(path)), Optional.empty());
     }
-    Identity identity = found.get();
+    DataDirectoryIdentity identity = found.get();
     if (!identity.name().equals(name)) {
       throw new StoreException(
           StoreException.Kind.UNSUITABLE,
@@ -203,7 +205,7 @@ public final class DataDirectory implements AutoCloseable {
               + ", or specify another directory with --data DIR",
           null);
     }
-    Identity next = identity.withSession(identity.session() + 1);
+    DataDirectoryIdentity next = identity.withSession(identity.session() + 1);
     return next.place().isEmpty() ? next.withPlace(placeOf(path)) : next;
   }
 
@@ -231,7 +233,7 @@ public final class DataDirectory implements AutoCloseable {
   public static NodeName nameOf(Path path) {
     AtomicFile file = new AtomicFile(path.resolve("identity"));
     return file.readText()
-        .map(text -> Identity.parse(text, file.path().toString()).name())
+        .map(text -> DataDirectoryIdentity.parse(text, file.path().toString()).name())
         .orElseThrow(
             () ->
                 StoreException.refused(
@@ -246,7 +248,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Who it is, as of this start. */
-  public synchronized Identity identity() {
+  public synchronized DataDirectoryIdentity identity() {
     return identity;
   }
 
@@ -286,7 +288,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!isElsewhere()) {
       return;
     }
-    Identity settled = identity.withPlace(place);
+    DataDirectoryIdentity settled = identity.withPlace(place);
     identityFile.writeText(settled.toText());
     identity = settled;
   }
@@ -296,7 +298,7 @@ public final class DataDirectory implements AutoCloseable {
     if (identity.session() >= least) {
       return;
     }
-    Identity raised = identity.withSession(least);
+    DataDirectoryIdentity raised = identity.withSession(least);
     identityFile.writeText(raised.toText());
     identity = raised;
   }
@@ -307,7 +309,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** The space left on its disk. */
-  public SpaceWatch space() {
+  public DiskSpaceMonitor space() {
     return space;
   }
 
@@ -316,7 +318,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!identity.restored()) {
       return;
     }
-    Identity cleared = identity.withoutRestored();
+    DataDirectoryIdentity cleared = identity.withoutRestored();
     identityFile.writeText(cleared.toText());
     identity = cleared;
   }

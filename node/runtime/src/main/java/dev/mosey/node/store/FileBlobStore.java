@@ -41,7 +41,7 @@ public final class FileBlobStore implements BlobStore {
   private final Path root;
   private final Path incoming;
   private final long bytesMax;
-  private final SpaceWatch space;
+  private final DiskSpaceMonitor space;
   private final Map<String, Kept> kept = new ConcurrentHashMap<>();
 
   /** Where blobs are that have a name and are not durable yet. */
@@ -57,7 +57,7 @@ public final class FileBlobStore implements BlobStore {
   /** Held while a file is deleted or put in place. */
   private final Object placement = new Object();
 
-  private FileBlobStore(Disk disk, Path root, long bytesMax, SpaceWatch space) {
+  private FileBlobStore(Disk disk, Path root, long bytesMax, DiskSpaceMonitor space) {
     this.disk = disk;
     this.root = root;
     this.incoming = root.resolve("incoming");
@@ -74,7 +74,8 @@ public final class FileBlobStore implements BlobStore {
     return open(Disk.real(), directory.blobs(), settings, directory.space());
   }
 
-  static FileBlobStore open(Disk disk, Path root, StoreSettings.Blobs settings, SpaceWatch space) {
+  static FileBlobStore open(
+      Disk disk, Path root, StoreSettings.Blobs settings, DiskSpaceMonitor space) {
     FileBlobStore store = new FileBlobStore(disk, root, settings.bytesMax(), space);
     try {
       Files.createDirectories(store.incoming);

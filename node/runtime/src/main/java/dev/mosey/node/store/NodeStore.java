@@ -91,9 +91,9 @@ public final class NodeStore implements AutoCloseable {
       directory.raiseSession(now.getEpochSecond());
       RocksStore local = opened.add(RocksStore.open(directory, settings.books()));
       if (sharing.shared()) {
-        Conversion.checkNoneLeft(local, name);
+        StoreConversion.checkNoneLeft(local, name);
       } else {
-        Conversion.check(local, name, SharedSettings.POSTGRESQL);
+        StoreConversion.check(local, name, SharedSettings.POSTGRESQL);
       }
       FileBlobStore files = FileBlobStore.open(directory, settings.blobs());
       Optional<SharedStore> shared =

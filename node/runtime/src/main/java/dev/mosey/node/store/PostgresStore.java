@@ -69,20 +69,20 @@ public final class PostgresStore implements BooksStore {
   private final SharedDatabase database;
   private final NodeName home;
   private final String place;
-  private final HomeRight right;
-  private final GroupWriter writer;
+  private final WriterLease right;
+  private final GroupCommitWriter writer;
   private final ExecutorService readers;
   private final ScheduledExecutorService renewer;
   private volatile long closedAtMillis = Long.MAX_VALUE;
   private volatile Runnable witness = () -> {};
 
   private PostgresStore(
-      SharedDatabase database, NodeName home, HomeRight right, StoreSettings.Books settings) {
+      SharedDatabase database, NodeName home, WriterLease right, StoreSettings.Books settings) {
     this.database = database;
     this.home = home;
     this.place = "the job records of " + home + " in " + database.name();
     this.right = right;
-    this.writer = new GroupWriter(place, new Sink(), settings);
+    this.writer = new GroupCommitWriter(place, new Sink(), settings);
     this.readers =
         Executors.newFixedThreadPool(
             settings.readers(),
@@ -112,11 +112,11 @@ public final class PostgresStore implements BooksStore {
   static PostgresStore open(
       SharedDatabase database,
       NodeName home,
-      HomeRight.Opener opener,
+      WriterLease.Opener opener,
       StoreSettings.Books settings,
       Duration patience,
       RandomGenerator random) {
-    HomeRight right = HomeRight.open(database, home, opener, patience, random);
+    WriterLease right = WriterLease.open(database, home, opener, patience, random);
     return new PostgresStore(database, home, right, settings);
   }
 
@@ -140,7 +140,7 @@ public final class PostgresStore implements BooksStore {
     right.epochRaised();
   }
 
-  /** When these books were written to last, see {@link HomeRight#written}. */
+  /** When these books were written to last, see {@link WriterLease#written}. */
   long written() {
     return right.written();
   }
@@ -218,7 +218,7 @@ public final class PostgresStore implements BooksStore {
       right.renewed(
           database.once(
               connection -> {
-                HomeRight.Renewal renewal = right.renew(connection, false);
+                WriterLease.Renewal renewal = right.renew(connection, false);
                 connection.commit();
                 return renewal;
               }));
@@ -234,7 +234,7 @@ public final class PostgresStore implements BooksStore {
     return CLOCK.millis() - closedAtMillis < CLOSE_PATIENCE_MILLIS;
   }
 
-  private final class Sink implements GroupWriter.Sink {
+  private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {
       // Whether its disk has room is known to the database only: it says so, and is asked again.
@@ -247,7 +247,7 @@ public final class PostgresStore implements BooksStore {
               "write job records of " + home,
               PostgresStore.this::goesOn,
               connection -> {
-                HomeRight.Renewal renewal = right.renew(connection, true);
+                WriterLease.Renewal renewal = right.renew(connection, true);
                 apply(connection, group);
                 connection.commit();
                 return renewal;

@@ -42,8 +42,8 @@ public final class RocksStore implements BooksStore {
   private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
   private final WriteOptions synced;
   private final ReadOptions reading = new ReadOptions().setVerifyChecksums(true);
-  private final SpaceWatch space;
-  private final GroupWriter writer;
+  private final DiskSpaceMonitor space;
+  private final GroupCommitWriter writer;
   private final ExecutorService readers;
 
   /** Reads share it; close takes it alone, since a read on a closed database ends the JVM. */
@@ -52,7 +52,7 @@ public final class RocksStore implements BooksStore {
   private boolean closed;
 
   private RocksStore(
-      Path directory, RocksOptions options, StoreSettings.Books settings, SpaceWatch space)
+      Path directory, RocksOptions options, StoreSettings.Books settings, DiskSpaceMonitor space)
       throws RocksDBException {
     this.directory = directory;
     this.options = options;
@@ -65,7 +65,7 @@ public final class RocksStore implements BooksStore {
     for (Family family : Family.embedded()) {
       handles.put(family, handle.next());
     }
-    this.writer = new GroupWriter(directory.toString(), new Sink(), settings);
+    this.writer = new GroupCommitWriter(directory.toString(), new Sink(), settings);
     this.readers =
         Executors.newFixedThreadPool(
             settings.readers(),
@@ -83,12 +83,12 @@ public final class RocksStore implements BooksStore {
   }
 
   static RocksStore open(
-      Path directory, StoreSettings.Books settings, SpaceWatch space, boolean counting) {
+      Path directory, StoreSettings.Books settings, DiskSpaceMonitor space, boolean counting) {
     NativeLibrary.load();
     try {
       Files.createDirectories(directory);
       Disk.real().syncDirectory(directory.toAbsolutePath().getParent());
-      LogCheck.checkDirectory(directory);
+      RocksLogCheck.checkDirectory(directory);
     } catch (IOException e) {
       throw StoreException.io("open", directory, e);
     }
@@ -239,10 +239,10 @@ public final class RocksStore implements BooksStore {
   }
 
   /** What the writer thread does. */
-  private final class Sink implements GroupWriter.Sink {
+  private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {
-      if (space.announce(bytes) == SpaceWatch.Level.FULL) {
+      if (space.announce(bytes) == DiskSpaceMonitor.Level.FULL) {
         throw new StoreException(
             StoreException.Kind.FULL,
             "disk full: suspended writes to " + directory,

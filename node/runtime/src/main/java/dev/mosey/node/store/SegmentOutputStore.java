@@ -30,10 +30,10 @@ public final class SegmentOutputStore implements OutputStore {
   private final Disk disk;
   private final Path directory;
   private final StoreSettings.Output settings;
-  private final SpaceWatch space;
+  private final DiskSpaceMonitor space;
   private final TreeMap<Integer, Segment> segments = new TreeMap<>();
   private final Map<ProcessId, StreamLog[]> logs = new HashMap<>();
-  private final StreamBounds bounds;
+  private final OutputLimits bounds;
   private Segment active;
   private long bytes;
   private long written;
@@ -52,11 +52,11 @@ public final class SegmentOutputStore implements OutputStore {
   private final Object deletion = new Object();
 
   private SegmentOutputStore(
-      Disk disk, Path directory, StoreSettings.Output settings, SpaceWatch space) {
+      Disk disk, Path directory, StoreSettings.Output settings, DiskSpaceMonitor space) {
     this.disk = disk;
     this.directory = directory;
     this.settings = settings;
-    this.bounds = new StreamBounds(settings.streamBytesMax());
+    this.bounds = new OutputLimits(settings.streamBytesMax());
     this.space = space;
   }
 
@@ -70,7 +70,7 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   static SegmentOutputStore open(
-      Disk disk, Path directory, StoreSettings.Output settings, SpaceWatch space) {
+      Disk disk, Path directory, StoreSettings.Output settings, DiskSpaceMonitor space) {
     SegmentOutputStore store = new SegmentOutputStore(disk, directory, settings, space);
     try {
       disk.createDirectories(directory);
@@ -142,7 +142,7 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   private StreamLog log(ProcessId process, int stream) {
-    StreamBounds.check(stream);
+    OutputLimits.check(stream);
     StreamLog[] streams = logs.computeIfAbsent(process, any -> new StreamLog[STREAMS]);
     if (streams[stream - 1] == null) {
       streams[stream - 1] = new StreamLog();
@@ -152,7 +152,7 @@ public final class SegmentOutputStore implements OutputStore {
 
   /** The log, or an empty one that is not kept. */
   private StreamLog peek(ProcessId process, int stream) {
-    StreamBounds.check(stream);
+    OutputLimits.check(stream);
     StreamLog[] streams = logs.get(process);
     return streams == null || streams[stream - 1] == null ? new StreamLog() : streams[stream - 1];
   }
@@ -243,7 +243,7 @@ public final class SegmentOutputStore implements OutputStore {
     int ordinal = peek(process, stream).nextOrdinal();
     OutputRecord record =
         new OutputRecord(kind, process, stream, incarnation, ordinal, offset, length, 0);
-    if (space.announce(record.recordBytes()) == SpaceWatch.Level.FULL) {
+    if (space.announce(record.recordBytes()) == DiskSpaceMonitor.Level.FULL) {
       throw StoreException.full(directory.toString(), null);
     }
     long position = appendRaw(record.encode(data, from));

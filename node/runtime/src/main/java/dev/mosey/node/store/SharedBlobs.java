@@ -85,7 +85,7 @@ final class SharedBlobs implements BlobStore {
 
   /** Whether a key of the family META is one of these marks. */
   static boolean isMark(byte[] key) {
-    return Conversion.startsWith(key, MARKS) || Conversion.startsWith(key, INCOMING);
+    return StoreConversion.startsWith(key, MARKS) || StoreConversion.startsWith(key, INCOMING);
   }
 
   private static String nameIn(byte[] key, byte[] prefix) {

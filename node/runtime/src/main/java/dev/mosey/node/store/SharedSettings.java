@@ -1,6 +1,6 @@
 package dev.mosey.node.store;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import dev.mosey.protocol.text.NotText;
 import dev.mosey.protocol.text.SavedText;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public record SharedSettings(
   public static final String POSTGRESQL = "postgresql";
 
   /** Reads {@code mosd.store}; everything wrong goes to its problems. */
-  public static SharedSettings read(Section store) {
+  public static SharedSettings read(ConfigSection store) {
     String kind = store.text("kind");
     if (!kind.equals(EMBEDDED) && !kind.equals(POSTGRESQL)) {
       store.refuse(
@@ -68,7 +68,7 @@ public record SharedSettings(
           "use embedded or postgresql");
     }
     boolean shared = isShared(store);
-    Section section = store.in(POSTGRESQL);
+    ConfigSection section = store.in(POSTGRESQL);
     // Books are carried to it, and from it, while it is not the store.
     boolean used = shared || !section.text("url").isEmpty();
     Duration second = Duration.ofSeconds(1);
@@ -92,11 +92,11 @@ public record SharedSettings(
   }
 
   /** Whether {@code mosd.store} says that the books are in a database. */
-  public static boolean isShared(Section store) {
+  public static boolean isShared(ConfigSection store) {
     return store.text("kind").equals(POSTGRESQL);
   }
 
-  private void check(Section section) {
+  private void check(ConfigSection section) {
     if (!url.startsWith("jdbc:postgresql:")) {
       section.refuse(
           "url",
@@ -130,7 +130,7 @@ public record SharedSettings(
     }
   }
 
-  private static String password(Section section) {
+  private static String password(ConfigSection section) {
     String file = section.text("password-file");
     if (file.isEmpty()) {
       return "";

@@ -88,11 +88,11 @@ public final class SharedStore implements AutoCloseable {
   public HomeStore openHome(NodeName home, Duration patience) {
     PostgresStore books = openBooks(home, patience);
     try {
-      Conversion.check(books, home, SharedSettings.EMBEDDED);
+      StoreConversion.check(books, home, SharedSettings.EMBEDDED);
       LastSeenWrite seen = new LastSeenWrite(directory.file("seen"), books);
       SegmentOutputStore output =
           SegmentOutputStore.open(
-              new StoredDisk(books), OUTPUT, settings.output(), directory.space());
+              new StoreBackedDisk(books), OUTPUT, settings.output(), directory.space());
       SharedBlobs blobs = new SharedBlobs(cache, books, settings.blobs());
       return new HomeStore(
           home,
@@ -117,8 +117,8 @@ public final class SharedStore implements AutoCloseable {
 
   PostgresStore openBooks(NodeName home, Duration patience) {
     long session = directory.identity().session();
-    HomeRight.Opener opener =
-        new HomeRight.Opener(deputyBy.orElse(node), holder, deputyBy.isEmpty(), session);
+    WriterLease.Opener opener =
+        new WriterLease.Opener(deputyBy.orElse(node), holder, deputyBy.isEmpty(), session);
     PostgresStore books =
         PostgresStore.open(database, home, opener, settings.books(), patience, random);
     directory.raiseSession(books.session());

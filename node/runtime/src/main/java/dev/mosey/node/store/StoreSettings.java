@@ -2,7 +2,7 @@ package dev.mosey.node.store;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
@@ -54,8 +54,8 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
   }
 
   /** Reads {@code mosd.store}; what is wrong goes to the problems of the section. */
-  public static StoreSettings from(Section mosd) {
-    Section store = mosd.in("store");
+  public static StoreSettings from(ConfigSection mosd) {
+    ConfigSection store = mosd.in("store");
     return new StoreSettings(
         space(store.in("space")),
         books(store.in("books"), mosd.in("unsafe").flag("sync")),
@@ -64,7 +64,7 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
         new Spooled(store.in("spool").bytes("bytes-max", 0, Long.MAX_VALUE)));
   }
 
-  private static Space space(Section space) {
+  private static Space space(ConfigSection space) {
     Space read =
         new Space(
             space.bytes("ballast", 0, Long.MAX_VALUE),
@@ -77,7 +77,7 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
     return read;
   }
 
-  private static Books books(Section books, boolean synced) {
+  private static Books books(ConfigSection books, boolean synced) {
     int most = Integer.MAX_VALUE;
     return new Books(
         books.whole("queue-max", 1, most),
@@ -94,7 +94,7 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
         synced);
   }
 
-  private static Output output(Section output) {
+  private static Output output(ConfigSection output) {
     return new Output(
         output.bytes("segment", 1024, 1L << 30),
         output.bytes("stream-max", 0, Long.MAX_VALUE),
@@ -109,6 +109,6 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
    * @throws IllegalArgumentException with one line that names every problem
    */
   public static StoreSettings from(Config config) {
-    return Section.checked(config, StoreSettings::from);
+    return ConfigSection.checked(config, StoreSettings::from);
   }
 }

@@ -51,7 +51,7 @@ public final class AttachedStreams {
       return here.output(id, waitMillis, stdout, stderr, to);
     }
     String line = COMMAND + "OUT " + id + " " + waitMillis + " " + stdout + " " + stderr;
-    try (Connections.Duplex link = open(host, line)) {
+    try (BlobConnectionPool.Duplex link = open(host, line)) {
       if (link == null) {
         return false;
       }
@@ -72,7 +72,7 @@ public final class AttachedStreams {
     if (isSelf.test(host)) {
       return here.input(id, waitMillis, from);
     }
-    try (Connections.Duplex link = open(host, COMMAND + "IN " + id + " " + waitMillis)) {
+    try (BlobConnectionPool.Duplex link = open(host, COMMAND + "IN " + id + " " + waitMillis)) {
       if (link == null) {
         return false;
       }
@@ -82,7 +82,7 @@ public final class AttachedStreams {
   }
 
   /** Fails in a way of its own, for nothing of a stream has been used up yet. */
-  private Connections.Duplex open(NodeName host, String line) throws StreamException {
+  private BlobConnectionPool.Duplex open(NodeName host, String line) throws StreamException {
     try {
       return elsewhere.open(host, line);
     } catch (IOException failed) {

@@ -91,7 +91,7 @@ public final class Attachment {
   private final Runnable forget;
 
   /** By their order of arrival. */
-  private final TreeMap<Long, LeftStreams.Chunk> kept = new TreeMap<>();
+  private final TreeMap<Long, StreamHandoverState.Chunk> kept = new TreeMap<>();
 
   private final long[] ends = new long[STREAMS];
   private final long[] acknowledged = new long[STREAMS];
@@ -134,7 +134,7 @@ public final class Attachment {
   }
 
   /** Goes on where the daemon before this one has stood. */
-  synchronized void goOn(LeftStreams from) {
+  synchronized void goOn(StreamHandoverState from) {
     patienceMillis = from.unread() ? 0 : Math.max(patienceMillis, RETURN_MILLIS);
     from.output().forEach(chunk -> kept.put(arrived++, chunk));
     ends[0] = from.stdout();
@@ -153,14 +153,14 @@ public final class Attachment {
   }
 
   /** Sends all clients away for good; what the next daemon needs to go on, or null if nothing. */
-  public synchronized LeftStreams leave(ProcessId id) {
+  public synchronized StreamHandoverState leave(ProcessId id) {
     if (over) {
       return null;
     }
     left = true;
     over = true;
     notifyAll();
-    return new LeftStreams(
+    return new StreamHandoverState(
         id,
         List.copyOf(kept.values()),
         ends[0],
@@ -186,7 +186,7 @@ public final class Attachment {
       program.grant(bytes.length);
       return;
     }
-    kept.put(arrived++, new LeftStreams.Chunk(stream - 1, ends[stream - 1], bytes));
+    kept.put(arrived++, new StreamHandoverState.Chunk(stream - 1, ends[stream - 1], bytes));
     ends[stream - 1] += bytes.length;
     notifyAll();
   }
@@ -304,12 +304,13 @@ public final class Attachment {
       if (batch.isFull() || !isNews(next, toldTaken, toldStops)) {
         send(batch, to);
       }
-      LeftStreams.Chunk chunk;
+      StreamHandoverState.Chunk chunk;
       long taken;
       long stopped;
       Exit end;
       synchronized (this) {
-        Map.Entry<Long, LeftStreams.Chunk> found = awaitNews(me, next, toldTaken, toldStops);
+        Map.Entry<Long, StreamHandoverState.Chunk> found =
+            awaitNews(me, next, toldTaken, toldStops);
         if (me != readers || over) {
           return false;
         }
@@ -377,12 +378,12 @@ public final class Attachment {
   }
 
   /** The next chunk; null for other news, or when it is time for a sign of life. */
-  private Map.Entry<Long, LeftStreams.Chunk> awaitNews(
+  private Map.Entry<Long, StreamHandoverState.Chunk> awaitNews(
       int me, long next, long toldTaken, long toldStops) {
     long until = System.nanoTime() + times.aliveMillis() * 1_000_000;
     try {
       while (me == readers && !over) {
-        Map.Entry<Long, LeftStreams.Chunk> found = kept.ceilingEntry(next);
+        Map.Entry<Long, StreamHandoverState.Chunk> found = kept.ceilingEntry(next);
         if (found != null) {
           return found;
         }
@@ -399,7 +400,7 @@ public final class Attachment {
     return null;
   }
 
-  private static void put(LeftStreams.Chunk chunk, long from, FrameBatch to) {
+  private static void put(StreamHandoverState.Chunk chunk, long from, FrameBatch to) {
     int kind = chunk.stream() == 0 ? AttachFrame.STDOUT : AttachFrame.STDERR;
     int skip = Math.clamp(from - chunk.offset(), 0, chunk.bytes().length);
     for (int at = skip; at < chunk.bytes().length; at += AttachFrame.BYTES_MAX) {
@@ -525,8 +526,9 @@ public final class Attachment {
   private void acknowledge(int stream, long upTo) {
     acknowledged[stream] = Math.max(acknowledged[stream], Math.min(upTo, ends[stream]));
     int freed = 0;
-    for (Iterator<LeftStreams.Chunk> chunks = kept.values().iterator(); chunks.hasNext(); ) {
-      LeftStreams.Chunk chunk = chunks.next();
+    for (Iterator<StreamHandoverState.Chunk> chunks = kept.values().iterator();
+        chunks.hasNext(); ) {
+      StreamHandoverState.Chunk chunk = chunks.next();
       if (chunk.end() <= acknowledged[chunk.stream()]) {
         freed += chunk.bytes().length;
         chunks.remove();

@@ -20,7 +20,7 @@ public final class Attachments {
   private final Map<ProcessId, Attachment> all = new HashMap<>();
 
   /** Of programs that run on, until their bodies are here. */
-  private final Map<ProcessId, LeftStreams> left = new HashMap<>();
+  private final Map<ProcessId, StreamHandoverState> left = new HashMap<>();
 
   /** None yet. */
   public Attachments(StreamSettings.Attached settings) {
@@ -28,12 +28,12 @@ public final class Attachments {
   }
 
   /** Those that the daemon before this one has left. */
-  public Attachments(StreamSettings.Attached settings, List<LeftStreams> before) {
+  public Attachments(StreamSettings.Attached settings, List<StreamHandoverState> before) {
     this(settings);
-    for (LeftStreams each : before) {
+    for (StreamHandoverState each : before) {
       left.put(each.id(), each);
       if (each.exit() != null) {
-        adopt(each.id(), readsItself -> new EndedProgram(each));
+        adopt(each.id(), readsItself -> new ExitedProgram(each));
       }
     }
   }
@@ -53,7 +53,8 @@ public final class Attachments {
     return add(id, program, null);
   }
 
-  private synchronized Attachment add(ProcessId id, Attachment.Program program, LeftStreams from) {
+  private synchronized Attachment add(
+      ProcessId id, Attachment.Program program, StreamHandoverState from) {
     Attachment[] holder = new Attachment[1];
     holder[0] = new Attachment(program, times, () -> forget(id, holder));
     // Before anybody can find it.
@@ -73,7 +74,7 @@ public final class Attachments {
    */
   public synchronized Attachment adopt(
       ProcessId id, Function<Boolean, Attachment.Program> program) {
-    LeftStreams from = left.remove(id);
+    StreamHandoverState from = left.remove(id);
     return from == null ? null : add(id, program.apply(from.readsItself()), from);
   }
 
@@ -82,17 +83,17 @@ public final class Attachments {
    *
    * @param program it runs
    */
-  public synchronized Attachment bring(LeftStreams from, Attachment.Program program) {
+  public synchronized Attachment bring(StreamHandoverState from, Attachment.Program program) {
     return add(from.id(), program, from);
   }
 
   /** Sends all clients away, and says what the next daemon needs to go on with them. */
-  public List<LeftStreams> leave() {
+  public List<StreamHandoverState> leave() {
     Map<ProcessId, Attachment> present;
     synchronized (this) {
       present = Map.copyOf(all);
     }
-    List<LeftStreams> each = new ArrayList<>();
+    List<StreamHandoverState> each = new ArrayList<>();
     present.forEach((id, attachment) -> each.add(attachment.leave(id)));
     each.removeIf(Objects::isNull);
     return each;

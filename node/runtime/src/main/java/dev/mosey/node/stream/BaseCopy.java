@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file with the bytes of an older blob, brought here before a newer one is wanted: of that one
- * only the {@link Differences} have to come then, and they are written into this file. How much of
+ * only the {@link BlockDelta} have to come then, and they are written into this file. How much of
  * it is here, and whether it is right, need not be known: what comes out of it is checked.
  */
 public final class BaseCopy implements AutoCloseable {
@@ -66,7 +66,7 @@ public final class BaseCopy implements AutoCloseable {
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try (InputStream in = opening.open()) {
-        byte[] chunk = new byte[Differences.BLOCK_BYTES];
+        byte[] chunk = new byte[BlockDelta.BLOCK_BYTES];
         for (int count = in.read(chunk); count >= 0 && !stopped; count = in.read(chunk)) {
           ByteBuffer bytes = ByteBuffer.wrap(chunk, 0, count);
           while (bytes.hasRemaining()) {

@@ -38,7 +38,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
 
   private final BlobStore blobs;
   private final StreamSettings settings;
-  private final Connections connections;
+  private final BlobConnectionPool connections;
   private final Semaphore places;
   private final Semaphore placesOfBases;
   private final Map<Blob, CompletableFuture<Blob>> underWay = new ConcurrentHashMap<>();
@@ -50,13 +50,13 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
    * @param key the cluster's key, asked for with each connection
    */
   public BlobFetcher(
-      Function<NodeName, Optional<StreamPlace>> addresses,
+      Function<NodeName, Optional<StreamEndpoint>> addresses,
       Supplier<SSLContext> key,
       BlobStore blobs,
       StreamSettings settings) {
     this.blobs = blobs;
     this.settings = settings;
-    this.connections = new Connections(addresses, key, settings);
+    this.connections = new BlobConnectionPool(addresses, key, settings);
     this.places = new Semaphore(settings.fetchesMax());
     this.placesOfBases = new Semaphore(settings.fetchesMax());
   }
@@ -189,10 +189,10 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
       return false;
     }
     try {
-      try (Connections.Transfer transfer =
+      try (BlobConnectionPool.Transfer transfer =
               connections.differences(base.from(), blob, base.base(), known);
           FileChannel file = FileChannel.open(base.file(), StandardOpenOption.WRITE)) {
-        Differences.apply(transfer.in(), file, blob.bytes());
+        BlockDelta.apply(transfer.in(), file, blob.bytes());
         transfer.done();
       }
       if (blobs.take(base.file(), named -> {}).equals(blob)) {
@@ -216,8 +216,10 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     }
   }
 
-  /** Opens a connection of its own to a node's stream server: see {@link Connections#open}. */
-  public Connections.Duplex open(NodeName node, String line) throws IOException {
+  /**
+   * Opens a connection of its own to a node's stream server: see {@link BlobConnectionPool#open}.
+   */
+  public BlobConnectionPool.Duplex open(NodeName node, String line) throws IOException {
     return connections.open(node, line);
   }
 
@@ -274,7 +276,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     private final Blob blob;
     private long offset;
     private int failures;
-    private Connections.Transfer transfer;
+    private BlobConnectionPool.Transfer transfer;
 
     Resuming(NodeName node, Blob blob) {
       this.node = node;

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * <p>A client sends lines {@code GET SHA256 OFFSET}; each is answered by {@code OK BYTES} and so
  * many bytes, the blob from that offset to its end, or by {@code NO why}. To {@code DIFFERENCES
  * SHA256 OLDER KNOWN} the answer is {@code OK BYTES}, the blob's length, and the {@link
- * Differences}. What the client gets it checks itself. Only who has the cluster's key gets as far
- * as sending a line.
+ * BlockDelta}. What the client gets it checks itself. Only who has the cluster's key gets as far as
+ * sending a line.
  */
 public final class BlobServer implements AutoCloseable {
   /** Longest line either side sends. */
@@ -182,12 +182,12 @@ public final class BlobServer implements AutoCloseable {
       OutputStream out = socket.getOutputStream();
       for (String line = readLine(in); line != null; line = readLine(in)) {
         if (line.startsWith(AttachedStreams.COMMAND)) {
-          socket.setSoTimeout(Connections.DUPLEX_SILENCE_MILLIS);
+          socket.setSoTimeout(BlobConnectionPool.DUPLEX_SILENCE_MILLIS);
           AttachedStreams.serve(attachments, line, in, out);
           return;
         }
         if (line.startsWith(FILES) && files != null) {
-          socket.setSoTimeout(Connections.DUPLEX_SILENCE_MILLIS);
+          socket.setSoTimeout(BlobConnectionPool.DUPLEX_SILENCE_MILLIS);
           files.serve(line, in, out, plain);
           return;
         }
@@ -263,7 +263,7 @@ public final class BlobServer implements AutoCloseable {
       send(out, "OK " + file.size());
       DataOutputStream buffered =
           new DataOutputStream(new BufferedOutputStream(out, 4 * CHUNK_BYTES));
-      long differing = Differences.write(file, before, known, buffered);
+      long differing = BlockDelta.write(file, before, known, buffered);
       buffered.flush();
       LOG.debug("event=differences-sent bytes={} of={}", differing, file.size());
       return true;

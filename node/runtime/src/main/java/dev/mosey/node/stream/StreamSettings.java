@@ -2,7 +2,7 @@ package dev.mosey.node.stream;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
@@ -33,7 +33,7 @@ public record StreamSettings(
    *     GiB
    */
   public record Attached(Duration patience, Duration grace, Duration kept, int windowBytes) {
-    private static Attached from(Section section) {
+    private static Attached from(ConfigSection section) {
       Duration second = Duration.ofSeconds(1);
       Duration day = Duration.ofDays(1);
       return new Attached(
@@ -50,8 +50,8 @@ public record StreamSettings(
   }
 
   /** Reads {@code mosd.stream}; what is wrong goes to the problems of the section. */
-  public static StreamSettings from(Section mosd) {
-    Section section = mosd.in("stream");
+  public static StreamSettings from(ConfigSection mosd) {
+    ConfigSection section = mosd.in("stream");
     Duration least = Duration.ofMillis(100);
     return new StreamSettings(
         section.whole("connections-max", 1, 4096),
@@ -68,6 +68,6 @@ public record StreamSettings(
    * @throws IllegalArgumentException with one line that names every problem
    */
   public static StreamSettings from(Config config) {
-    return Section.checked(config, StreamSettings::from);
+    return ConfigSection.checked(config, StreamSettings::from);
   }
 }

@@ -111,12 +111,12 @@ final class UserThreads {
     T result = null;
     Throwable failure = null;
     try {
-      ThreadRights.take(account.user(), account.group(), account.groups());
+      ThreadCredentials.take(account.user(), account.group(), account.groups());
       result = work.done();
     } catch (Throwable e) { // whatever it is, it is for whoever waits
       failure = e;
     }
-    boolean isItself = ThreadRights.giveBack();
+    boolean isItself = ThreadCredentials.giveBack();
     acting.account = null;
     if (failure == null) {
       done.complete(result);

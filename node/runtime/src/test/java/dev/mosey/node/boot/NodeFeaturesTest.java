@@ -2,11 +2,11 @@ package dev.mosey.node.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SettingsLoader;
-import dev.mosey.node.keeper.BodyGroups;
 import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.protocol.api.FeaturesView.OfNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,8 +55,9 @@ class NodeFeaturesTest {
 
   private static OfNode featuresOf(String role, Path file) {
     Map<String, Object> flags = Map.of("name", "alpha", "role", role);
-    NodeSettings settings = SettingsLoader.load(flags, file, Map.of(), new Problems());
-    return NodeFeatures.of(settings, Keeper.Supervision.STRONG, BodyGroups.none("a reason"), null);
+    NodeSettings settings = SettingsLoader.load(flags, file, Map.of(), new ConfigProblems());
+    return NodeFeatures.of(
+        settings, Keeper.Supervision.STRONG, WorkloadCgroups.none("a reason"), null);
   }
 
   @Test

@@ -2,7 +2,7 @@ package dev.mosey.node.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -24,8 +24,8 @@ class UnsafeTest {
 
   private final List<Long> sent = new ArrayList<>();
   private final List<Runnable> late = new ArrayList<>();
-  private final Post office =
-      new Post() {
+  private final Transport office =
+      new Transport() {
         @Override
         public HostId self() {
           return new HostId(NodeName.of("alpha"), 1);
@@ -39,7 +39,8 @@ class UnsafeTest {
 
   private void send(double share, NodeName to) {
     Random random = new Random(5);
-    Post post = new DisorderlyPost(office, share, 100, () -> random, millis -> late::add);
+    Transport post =
+        new FaultInjectingTransport(office, share, 100, () -> random, millis -> late::add);
     for (int i = 0; i < 1_000; i++) {
       post.send(to, new OutputTaken(ProcessId.parse("beta.1"), 1, 1, i, null));
     }
@@ -65,12 +66,12 @@ class UnsafeTest {
   @Test
   void itHaltsBeforeTheStepThatIsNamedAndOnlyOnce() {
     AtomicInteger halts = new AtomicInteger();
-    Halt halt = new Halt("Second", 2, halts::incrementAndGet);
+    CrashInjector halt = new CrashInjector("Second", 2, halts::incrementAndGet);
     List.of(new Second(), new First(), new First()).forEach(halt);
     assertThat(halts).hasValue(0);
     List.of(new Second(), new Second(), new Second()).forEach(halt);
     assertThat(halts).hasValue(1);
-    Halt never = new Halt("", 1, halts::incrementAndGet);
+    CrashInjector never = new CrashInjector("", 1, halts::incrementAndGet);
     never.accept(new First());
     assertThat(halts).hasValue(1);
   }

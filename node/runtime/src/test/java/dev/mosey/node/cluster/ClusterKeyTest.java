@@ -102,7 +102,7 @@ final class ClusterKeyTest {
       X509Certificate read =
           new KeyMaterial(
                   pair.getPrivate().getEncoded(),
-                  SelfSigned.certificate(pair, name, from, until),
+                  SelfSignedCertificate.certificate(pair, name, from, until),
                   "token")
               .x509();
       read.verify(pair.getPublic());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
@@ -37,7 +37,7 @@ class PekkoConfigTest {
                 "resource", List.of("gpu=2", "licence=0.5")),
             null,
             Map.of("HOME", "/home/ann"),
-            new Problems());
+            new ConfigProblems());
     Set<String> roles =
         new TreeSet<>(
             PekkoConfig.cluster(settings, "store", 0).getStringList("pekko.cluster.roles"));
@@ -53,7 +53,8 @@ class PekkoConfigTest {
   @Test
   void serializersThatNobodyUsesAreNotMade() {
     NodeSettings settings =
-        SettingsLoader.load(Map.of("name", "alpha"), null, Map.of("HOME", "/x"), new Problems());
+        SettingsLoader.load(
+            Map.of("name", "alpha"), null, Map.of("HOME", "/x"), new ConfigProblems());
     assertThat(serializers(PekkoConfig.work(settings)))
         .contains("BooksSerializer")
         .doesNotContain("JacksonCborSerializer", "ClusterShardingMessageSerializer")

@@ -2,8 +2,8 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.config.ConfigProblems;
 import dev.mosey.node.config.NodeSettings;
-import dev.mosey.node.config.Problems;
 import dev.mosey.node.config.SettingsLoader;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.protocol.id.BooksId;
@@ -36,30 +36,30 @@ final class TwoClustersTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   @TempDir Path directory;
 
-  private ClusterLife begin(NodeName name, String... seeds) throws IOException {
+  private ClusterLifecycle begin(NodeName name, String... seeds) throws IOException {
     Map<String, Object> flags =
         new HashMap<>(Map.of("name", name.value(), "data", directory.toString(), "port", "0"));
     flags.put("seed", List.of(seeds));
-    NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new Problems());
+    NodeSettings settings = SettingsLoader.load(flags, null, Map.of(), new ConfigProblems());
     AtomicReference<String> met = new AtomicReference<>();
-    ClusterLife life =
-        new ClusterLife(
-            new ClusterLife.Parts(
+    ClusterLifecycle life =
+        new ClusterLifecycle(
+            new ClusterLifecycle.Parts(
                 settings,
                 ClusterKey.open(new KeyDirectory(directory.resolve("key"))),
-                new PostOffice(new HostId(name, 1), settings.cluster().messageBytes()),
+                new ClusterTransport(new HostId(name, 1), settings.cluster().messageBytes()),
                 new MemberFile(() -> Optional.ofNullable(met.get()), met::set),
-                ClusterLife.CAPABILITIES,
+                ClusterLifecycle.CAPABILITIES,
                 changed -> {},
                 refused -> {}));
     life.begin(
-        new ClusterLife.Presence(
+        new ClusterLifecycle.Presence(
             new BooksId(name, "store-" + name, 1, 1), "http://127.0.0.1:1", each -> {}, () -> ""));
     return life;
   }
 
-  private static void await(String what, Set<NodeName> members, ClusterLife... lives) {
-    for (ClusterLife life : lives) {
+  private static void await(String what, Set<NodeName> members, ClusterLifecycle... lives) {
+    for (ClusterLifecycle life : lives) {
       Await.until(
           PATIENCE, what, () -> life.view().members().equals(members), () -> "" + life.view());
     }
@@ -75,9 +75,9 @@ final class TwoClustersTest {
 
   @Test
   void oneOfThemGivesWayAndTheyAreOneAgain() throws IOException {
-    ClusterLife alpha = begin(ALPHA);
+    ClusterLifecycle alpha = begin(ALPHA);
     await("alpha to found", Set.of(ALPHA), alpha);
-    ClusterLife beta = begin(BETA, alpha.view().nodes().get(ALPHA).address());
+    ClusterLifecycle beta = begin(BETA, alpha.view().nodes().get(ALPHA).address());
     try {
       await("them to meet", BOTH, alpha, beta);
       ActorSystem<?> stays = alpha.system();
@@ -97,7 +97,7 @@ final class TwoClustersTest {
       assertThat(alpha.system()).isSameAs(stays);
       assertThat(beta.system()).isNotSameAs(gives);
     } finally {
-      for (ClusterLife life : List.of(beta, alpha)) {
+      for (ClusterLifecycle life : List.of(beta, alpha)) {
         life.leave(Duration.ofSeconds(5));
         life.close();
       }

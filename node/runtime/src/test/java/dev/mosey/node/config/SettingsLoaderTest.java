@@ -3,7 +3,7 @@ package dev.mosey.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
-import dev.mosey.node.config.Problems.Problem;
+import dev.mosey.node.config.ConfigProblems.Problem;
 import dev.mosey.policy.home.UserLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class SettingsLoaderTest {
   @TempDir Path directory;
-  private final Problems problems = new Problems();
+  private final ConfigProblems problems = new ConfigProblems();
   private final Map<String, Object> flags = new TreeMap<>(Map.of("name", "alpha"));
   private final Map<String, String> environment = new TreeMap<>(Map.of("HOME", "/home/ann"));
 
@@ -316,7 +316,7 @@ final class SettingsLoaderTest {
         .extracting(Problem::what)
         .asString()
         .isEqualTo("cannot read configuration file '" + directory.resolve("none.conf") + "'");
-    Problems others = new Problems();
+    ConfigProblems others = new ConfigProblems();
     Path file = file("mosd {\n port = [\n");
     SettingsLoader.load(flags, file, environment, others);
     assertThat(others.refusals())
@@ -341,7 +341,8 @@ final class SettingsLoaderTest {
     assertThat(load(null).users().shared()).isFalse();
     environment.put("MOSD_USERS_SHARED", "on");
     assertThat(load(null).users())
-        .isEqualTo(new SharedUsers(true, false, "mosey-admin", "", Path.of("/run/mosey/login")));
+        .isEqualTo(
+            new MultiUserSettings(true, false, "mosey-admin", "", Path.of("/run/mosey/login")));
     assertThat(load(null).cluster().digest()).isNotEqualTo(usual);
   }
 

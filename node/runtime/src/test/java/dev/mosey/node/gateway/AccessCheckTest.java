@@ -3,7 +3,7 @@ package dev.mosey.node.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.policy.right.Person;
+import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -37,10 +37,13 @@ class AccessCheckTest {
   private static final Pattern ENTRY =
       Pattern.compile("\\.on\\(\\s*\"([A-Z]+)\",\\s*\"([^\"]+)\"", Pattern.DOTALL);
 
-  private static final Asker ANN = new Asker(new Person("ann", false, false), "10.0.0.7");
-  private static final Asker BOB = new Asker(new Person("bob", false, false), "10.0.0.8");
-  private static final Asker HEAD = new Asker(new Person("head", true, false), "10.0.0.9");
-  private static final Asker KEY = new Asker(Person.withKey("ann"), "127.0.0.1");
+  private static final Requester ANN =
+      new Requester(new Principal("ann", false, false), "10.0.0.7");
+  private static final Requester BOB =
+      new Requester(new Principal("bob", false, false), "10.0.0.8");
+  private static final Requester HEAD =
+      new Requester(new Principal("head", true, false), "10.0.0.9");
+  private static final Requester KEY = new Requester(Principal.withKey("ann"), "127.0.0.1");
 
   @TempDir private Path directory;
   private final List<ApiRequest> obeyed = new ArrayList<>();
@@ -91,7 +94,7 @@ class AccessCheckTest {
                 : Map.of()));
   }
 
-  private int ask(Asker who, String method, String path, String body) {
+  private int ask(Requester who, String method, String path, String body) {
     byte[] bytes = body == null ? null : body.getBytes(StandardCharsets.UTF_8);
     return access
         .handle(who, ApiRequest.parse(method, path, who.person().user(), "k1", bytes))
@@ -154,7 +157,7 @@ class AccessCheckTest {
     String[] words = request.split(" ");
     assertThat(ask(BOB, words[0], words[1], null)).isEqualTo(403);
     assertThat(obeyed).isEmpty();
-    for (Asker who : List.of(ANN, HEAD, KEY)) {
+    for (Requester who : List.of(ANN, HEAD, KEY)) {
       assertThat(ask(who, words[0], words[1], null)).isEqualTo(200);
     }
   }
@@ -169,7 +172,7 @@ class AccessCheckTest {
   void onlyItsOwnerTypesIntoAProgramOrRunsSomethingBesideIt() {
     String beside =
         "{\"command\":[\"sh\"],\"cwd\":\"/\",\"attached\":{\"now\":true,\"beside\":\"alpha.1\"}}";
-    for (Asker who : List.of(BOB, HEAD)) {
+    for (Requester who : List.of(BOB, HEAD)) {
       assertThat(ask(who, "POST", "/jobs/alpha.1/input", null)).isEqualTo(403);
       assertThat(ask(who, "POST", "/jobs", beside)).isEqualTo(403);
     }
@@ -219,7 +222,7 @@ class AccessCheckTest {
     assertThat(ask(BOB, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(200);
     assertThat(ask(BOB, "POST", migrate, "{\"target\":\"out\"}")).isEqualTo(200);
     assertThat(ask(BOB, "POST", migrate, "{\"target\":\"beta\"}")).isEqualTo(403);
-    Asker eve = new Asker(new Person("eve", false, false), "10.0.0.6");
+    Requester eve = new Requester(new Principal("eve", false, false), "10.0.0.6");
     assertThat(ask(eve, "POST", migrate, "{\"target\":\"freeze\"}")).isEqualTo(403);
   }
 
@@ -250,7 +253,7 @@ class AccessCheckTest {
     assertThat(seen(HEAD)).isEqualTo(all);
   }
 
-  private JsonNode seen(Asker who) {
+  private JsonNode seen(Requester who) {
     ApiRequest request = ApiRequest.parse("GET", "/jobs/alpha.1", "", null, null);
     return Json.parse(access.handle(who, request).join().body(), JsonNode.class);
   }

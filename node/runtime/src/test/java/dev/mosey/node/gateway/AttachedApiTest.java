@@ -7,8 +7,8 @@ import dev.mosey.node.home.Home;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobFetcher;
-import dev.mosey.node.stream.LeftStreams;
-import dev.mosey.node.stream.StreamPlace;
+import dev.mosey.node.stream.StreamEndpoint;
+import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.protocol.api.JobView;
@@ -70,7 +70,7 @@ class AttachedApiTest {
     Attachments none = new Attachments(StreamSettings.defaults().attached());
     AttachedApi attached =
         new AttachedApi(
-            new Asking(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
+            new ActorQueries(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
             new Api(),
             id -> {
               askedNanos.set(System.nanoTime());
@@ -127,8 +127,8 @@ class AttachedApiTest {
   @Test
   void whileItsHomeIsLostAProgramIsFoundBehindNodesThatCannotBeReached() throws Exception {
     NodeName gamma = NodeName.of("gamma");
-    LeftStreams ended =
-        new LeftStreams(
+    StreamHandoverState ended =
+        new StreamHandoverState(
             ProcessId.parse("alpha.1"),
             List.of(),
             0,
@@ -145,7 +145,7 @@ class AttachedApiTest {
             new Exit(9, null, null));
     Attachments here = new Attachments(StreamSettings.defaults().attached(), List.of(ended));
     List<String> tried = new CopyOnWriteArrayList<>();
-    Function<NodeName, Optional<StreamPlace>> nowhere =
+    Function<NodeName, Optional<StreamEndpoint>> nowhere =
         node -> {
           tried.add(node.value());
           return Optional.empty();
@@ -154,7 +154,7 @@ class AttachedApiTest {
         new BlobFetcher(nowhere, () -> null, null, StreamSettings.defaults())) {
       AttachedApi attached =
           new AttachedApi(
-              new Asking(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
+              new ActorQueries(KIT.system(), new Gateway.Actors(ELSEWHERE, null, null, null), null),
               new Api(),
               id -> CompletableFuture.failedFuture(new TimeoutException()),
               new AttachedStreams(gamma::equals, here, others),

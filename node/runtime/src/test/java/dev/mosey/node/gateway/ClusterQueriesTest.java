@@ -3,9 +3,9 @@ package dev.mosey.node.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.home.HomeQuery;
-import dev.mosey.policy.home.TaskRuns;
+import dev.mosey.policy.home.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.api.Page;
@@ -43,7 +43,7 @@ class ClusterQueriesTest {
   private final List<String> askedOfBeta = new ArrayList<>();
   private boolean betaReachable = true;
   private boolean betaAnswers = true;
-  private final Federation federation = new Federation(new Wire(), Duration.ofMillis(50));
+  private final PeerGateways federation = new PeerGateways(new Wire(), Duration.ofMillis(50));
   private boolean isAlone;
   private String command = "true";
   private boolean alphaKeepsBooks = true;
@@ -55,14 +55,14 @@ class ClusterQueriesTest {
     ClusterQueries everywhere =
         new ClusterQueries(self, this::cluster, federation, this::waitingAt);
     Books books = new Books(self, () -> command);
-    Asking nobody = new Asking(null, null, Duration.ZERO);
+    ActorQueries nobody = new ActorQueries(null, null, Duration.ZERO);
     Api api = new Api();
     new JobsApi(
             nobody,
             books,
             everywhere,
-            new SumsApi(books, everywhere, federation),
-            new WhyFiles(everywhere, null))
+            new HistoryTotalsApi(books, everywhere, federation),
+            new FileAccessExplainer(everywhere, null))
         .register(api);
     return api;
   }
@@ -199,7 +199,7 @@ class ClusterQueriesTest {
   }
 
   /** From alpha to beta and back, unless beta is silent. */
-  private final class Wire implements Post {
+  private final class Wire implements Transport {
     @Override
     public HostId self() {
       return new HostId(ALPHA, 1);
@@ -270,7 +270,7 @@ class ClusterQueriesTest {
     }
 
     @Override
-    public CompletableFuture<Map<State, TaskRuns>> tasks(JobView array) {
+    public CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array) {
       return CompletableFuture.completedFuture(Map.of());
     }
 

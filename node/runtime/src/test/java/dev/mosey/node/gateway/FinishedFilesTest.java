@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 class FinishedFilesTest {
   @TempDir Path directory;
 
-  private static List<String> names(NamedFiles files, Set<NamedFiles.Named> known, Instant now)
-      throws IOException {
-    return FinishedFiles.of(files, known, now).stream().map(NamedFiles.Named::name).toList();
+  private static List<String> names(
+      MatchingFiles files, Set<MatchingFiles.Named> known, Instant now) throws IOException {
+    return FinishedFiles.of(files, known, now).stream().map(MatchingFiles.Named::name).toList();
   }
 
   @Test
   void whatIsOpenForWritingOrWasJustChangedIsNotFinished() throws IOException {
-    NamedFiles files = new NamedFiles(Users.ONE, null, directory, List.of("plots"));
+    MatchingFiles files = new MatchingFiles(Users.ONE, null, directory, List.of("plots"));
     Instant begun = Instant.now();
     Files.createDirectory(directory.resolve("plots"));
     Files.writeString(directory.resolve("plots/a"), "1");
@@ -35,7 +35,7 @@ class FinishedFilesTest {
     }
     assertThat(names(files, Set.of(), later)).containsExactlyInAnyOrder("plots/a", "plots/b");
     assertThat(names(files, Set.of(), begun)).isEmpty();
-    Set<NamedFiles.Named> known = FinishedFiles.of(files, Set.of(), later);
+    Set<MatchingFiles.Named> known = FinishedFiles.of(files, Set.of(), later);
     assertThat(names(files, known, later)).isEmpty();
     Files.writeString(directory.resolve("plots/a"), "changed");
     assertThat(names(files, known, later)).containsExactly("plots/a");

@@ -3,7 +3,7 @@ package dev.mosey.node.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.FilesMode;
 import dev.mosey.policy.tune.Tunes;
@@ -34,7 +34,7 @@ class SubmitApiTest {
 
   private final List<String> sent = new ArrayList<>();
   private boolean alphaReachable = true;
-  private final Federation federation = new Federation(new Wire(), Duration.ofSeconds(10));
+  private final PeerGateways federation = new PeerGateways(new Wire(), Duration.ofSeconds(10));
   private final Api beta = new Api();
 
   SubmitApiTest() {
@@ -94,7 +94,7 @@ class SubmitApiTest {
   }
 
   /** Whoever is sent a job takes it. */
-  private final class Wire implements Post {
+  private final class Wire implements Transport {
     @Override
     public HostId self() {
       return new HostId(BETA, 1);

@@ -6,13 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.node.store.Conversion;
-import dev.mosey.node.store.Conversion.Counted;
 import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.OutputStore;
 import dev.mosey.node.store.PostgresServer;
 import dev.mosey.node.store.SharedSettings;
+import dev.mosey.node.store.StoreConversion;
+import dev.mosey.node.store.StoreConversion.Counted;
 import dev.mosey.node.store.StoreException;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.JobId;
@@ -61,7 +61,8 @@ class ConversionTest {
   }
 
   private Map<String, Counted> convert(boolean toDatabase) {
-    return Conversion.run(directory, ALPHA, Fixtures.settings(), shared, toDatabase, new Random(5));
+    return StoreConversion.run(
+        directory, ALPHA, Fixtures.settings(), shared, toDatabase, new Random(5));
   }
 
   @Test

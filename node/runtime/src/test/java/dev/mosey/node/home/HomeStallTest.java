@@ -40,8 +40,8 @@ class HomeStallTest {
             });
   }
 
-  private HomeParts onThatDisk(HomeParts parts) {
-    return new HomeParts(
+  private HomeDependencies onThatDisk(HomeDependencies parts) {
+    return new HomeDependencies(
         parts.post(),
         parts.store(),
         parts.journalPlugin(),

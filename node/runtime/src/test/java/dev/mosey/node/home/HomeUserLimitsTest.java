@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 class HomeUserLimitsTest {
   private final BlockingQueue<Home.Queue> seen = new LinkedBlockingQueue<>();
 
-  private static HomeParts limited(HomeParts parts) {
-    return new HomeParts(
+  private static HomeDependencies limited(HomeDependencies parts) {
+    return new HomeDependencies(
         parts.post(),
         parts.store(),
         parts.journalPlugin(),

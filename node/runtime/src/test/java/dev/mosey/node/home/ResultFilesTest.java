@@ -59,7 +59,7 @@ class ResultFilesTest {
     return home(arrival, UnaryOperator.identity());
   }
 
-  private TestHome home(CompletableFuture<Void> arrival, UnaryOperator<HomeParts> change) {
+  private TestHome home(CompletableFuture<Void> arrival, UnaryOperator<HomeDependencies> change) {
     return new TestHome(
         directory.resolve("data"),
         TestSettings.with(settings -> settings.snapshotRecords(10).impatient()),
@@ -169,7 +169,7 @@ class ResultFilesTest {
       early = atHost.put(image);
     }
     FinishedResults.Found found = new FinishedResults.Found(NodeName.of("beta"), early);
-    UnaryOperator<HomeParts> finished =
+    UnaryOperator<HomeDependencies> finished =
         parts ->
             TestSettings.withResults(
                 parts,

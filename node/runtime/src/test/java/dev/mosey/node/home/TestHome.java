@@ -2,7 +2,7 @@ package dev.mosey.node.home;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.store.Fixtures;
 import dev.mosey.node.store.NodeStore;
@@ -14,7 +14,7 @@ import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.home.BooksReply;
 import dev.mosey.policy.home.QueueHead;
 import dev.mosey.policy.lease.LeaseRules;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
@@ -113,13 +113,13 @@ final class TestHome implements AutoCloseable {
   TestHome(
       Path directory,
       HomeSettings settings,
-      UnaryOperator<HomeParts> change,
+      UnaryOperator<HomeDependencies> change,
       String... storeSettings) {
     this(Fixtures.open(directory, storeSettings), settings, change);
   }
 
   /** On that store, which it closes. */
-  TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeParts> change) {
+  TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> change) {
     this.store = store;
     self = new HostId(ALPHA, store.directory().identity().session());
     ActorSystem<Void> system =
@@ -133,9 +133,9 @@ final class TestHome implements AutoCloseable {
     home.tell(new Home.Observe(this::place));
   }
 
-  private HomeParts parts(HomeSettings settings) {
-    return new HomeParts(
-        new Post() {
+  private HomeDependencies parts(HomeSettings settings) {
+    return new HomeDependencies(
+        new Transport() {
           @Override
           public HostId self() {
             return self;
@@ -165,7 +165,7 @@ final class TestHome implements AutoCloseable {
         settings,
         BooksLimits.USUAL,
         LeaseRules.USUAL,
-        Rules.SAFE,
+        SafetyRules.SAFE,
         effect -> {},
         InstantSource.system(),
         () -> clock.getAsLong() + skewMillis.get(),

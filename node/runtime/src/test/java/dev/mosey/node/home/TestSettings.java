@@ -16,28 +16,29 @@ record TestSettings(HomeSettings base) {
   }
 
   /** The same home with another history. */
-  static HomeParts withHistory(HomeParts parts, Supplier<HistoryStore> history) {
+  static HomeDependencies withHistory(HomeDependencies parts, Supplier<HistoryStore> history) {
     return changed(parts, parts.store(), history, parts.fetcher(), parts.dependencies());
   }
 
   /** The same home with another way to get images. */
-  static HomeParts withFetcher(HomeParts parts, BlobSource fetcher) {
+  static HomeDependencies withFetcher(HomeDependencies parts, BlobSource fetcher) {
     return changed(parts, parts.store(), parts.history(), fetcher, parts.dependencies());
   }
 
   /** The same home with other homes to ask. */
-  static HomeParts withDependencies(HomeParts parts, Dependencies dependencies) {
+  static HomeDependencies withDependencies(
+      HomeDependencies parts, RemoteDependencies dependencies) {
     return changed(parts, parts.store(), parts.history(), parts.fetcher(), dependencies);
   }
 
   /** The same home for these users. */
-  static HomeParts withUsers(HomeParts parts, Users users) {
+  static HomeDependencies withUsers(HomeDependencies parts, Users users) {
     return changed(
         parts, parts.store(), parts.history(), parts.fetcher(), parts.dependencies(), users);
   }
 
   /** The same home from a backup. */
-  static HomeParts restored(HomeParts parts, Runnable raised) {
+  static HomeDependencies restored(HomeDependencies parts, Runnable raised) {
     HomeStore store = parts.store();
     HomeStore restored =
         new HomeStore(
@@ -55,8 +56,8 @@ record TestSettings(HomeSettings base) {
     return changed(parts, restored, parts.history(), parts.fetcher(), parts.dependencies());
   }
 
-  static HomeParts withResults(HomeParts parts, FinishedResults results) {
-    return new HomeParts(
+  static HomeDependencies withResults(HomeDependencies parts, FinishedResults results) {
+    return new HomeDependencies(
         parts.post(),
         parts.store(),
         parts.journalPlugin(),
@@ -79,23 +80,23 @@ record TestSettings(HomeSettings base) {
         parts.users());
   }
 
-  private static HomeParts changed(
-      HomeParts parts,
+  private static HomeDependencies changed(
+      HomeDependencies parts,
       HomeStore store,
       Supplier<HistoryStore> history,
       BlobSource fetcher,
-      Dependencies dependencies) {
+      RemoteDependencies dependencies) {
     return changed(parts, store, history, fetcher, dependencies, parts.users());
   }
 
-  private static HomeParts changed(
-      HomeParts parts,
+  private static HomeDependencies changed(
+      HomeDependencies parts,
       HomeStore store,
       Supplier<HistoryStore> history,
       BlobSource fetcher,
-      Dependencies dependencies,
+      RemoteDependencies dependencies,
       Users users) {
-    return new HomeParts(
+    return new HomeDependencies(
         parts.post(),
         store,
         parts.journalPlugin(),

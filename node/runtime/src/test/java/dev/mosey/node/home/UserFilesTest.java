@@ -5,7 +5,7 @@ import static dev.mosey.node.testcluster.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.TestUsers;
-import dev.mosey.node.user.ManyUsers;
+import dev.mosey.node.user.SystemUsers;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
@@ -35,7 +35,7 @@ class UserFilesTest {
     secret =
         Files.writeString(
             Files.createDirectory(directory.resolve("roots")).resolve("file"), "as it was");
-    ManyUsers users = new ManyUsers(false, Duration.ofSeconds(20));
+    SystemUsers users = new SystemUsers(false, Duration.ofSeconds(20));
     home =
         new TestHome(
             directory.resolve("data"),

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.stream.FileBlobs;
 import dev.mosey.node.testcluster.TestUsers;
-import dev.mosey.node.user.ManyUsers;
+import dev.mosey.node.user.SystemUsers;
 import dev.mosey.protocol.image.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,8 @@ class GuestFilesTest {
       FileBlobs blobs = new FileBlobs(place);
       String blob = blobs.put(new byte[] {'x'}).sha256();
       Path root = directory.resolve("guests");
-      GuestFiles files = new GuestFiles(new ManyUsers(false, Duration.ofSeconds(20)), root, blobs);
+      GuestFiles files =
+          new GuestFiles(new SystemUsers(false, Duration.ofSeconds(20)), root, blobs);
       files.begin(Set.of());
       Path lent = files.lend(ANN, blob);
       assertThat(files.lend(ANN, blob)).isEqualTo(lent);
@@ -55,7 +56,7 @@ class GuestFilesTest {
   @Test
   void whatGuestsHaveLeftGoesButForThoseThatRunOn() throws IOException {
     try (TestUsers people = new TestUsers(TestUsers.open(directory))) {
-      ManyUsers users = new ManyUsers(false, Duration.ofSeconds(20));
+      SystemUsers users = new SystemUsers(false, Duration.ofSeconds(20));
       Path root = directory.resolve("guests");
       GuestFiles files = new GuestFiles(users, root, new FileBlobs(directory.resolve("blobs")));
       files.begin(Set.of());

@@ -3,9 +3,9 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.policy.host.GuestsInput.BodyEnded;
-import dev.mosey.policy.host.GuestsInput.BodyStarted;
-import dev.mosey.policy.host.GuestsInput.OutputTakenAll;
+import dev.mosey.policy.host.HostInput.BodyEnded;
+import dev.mosey.policy.host.HostInput.BodyStarted;
+import dev.mosey.policy.host.HostInput.OutputTakenAll;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.MoveMode;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ class HomeAwayOutputTest {
 
   @Test
   void allProcessesOfANodeShareTheRoom() {
-    OutputRoom room = new OutputRoom(100);
+    OutputBufferPool room = new OutputBufferPool(100);
     assertThat(room.take(70)).isEqualTo(70);
     assertThat(room.take(70)).isEqualTo(30);
     room.taken(20);

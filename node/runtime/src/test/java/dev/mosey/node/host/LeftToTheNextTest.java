@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.node.keeper.Handed;
+import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.store.AtomicFile;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.Lease;
@@ -96,21 +96,22 @@ class LeftToTheNextTest {
   void whatRunsGoesOnUnderTheNextVersion() throws IOException {
     JobSpec spec = HostSpecs.withGrace(2_000, HostSpecs.shell(MoveMode.CHECKPOINT, "sleep 60"));
     Guest runs = guest(spec, Guest.Phase.RUNNING, new Lease(9_000), null);
-    HandedOver over =
-        new HandedOver(
-            new Handed(11, 12, 13, 14, 15),
+    HostHandoverState over =
+        new HostHandoverState(
+            new KeeperHandoverState(11, 12, 13, 14, 15),
             2,
             List.of(
-                new HandedOver.Carried(
+                new HostHandoverState.Carried(
                     runs,
-                    new HandedOver.Kept(16, 17, 18),
+                    new HostHandoverState.Kept(16, 17, 18),
                     new OutputEnds(60, 7),
                     List.of(new Output(ID, 3, 1, 60, new byte[] {10, 20, 30})),
                     ExitReasons.CANCELLED)),
             List.of());
-    HandedOver read = Json.parse(golden("handed-over-1", Json.bytes(over)), HandedOver.class);
+    HostHandoverState read =
+        Json.parse(golden("handed-over-1", Json.bytes(over)), HostHandoverState.class);
     assertThat(read).usingRecursiveComparison().isEqualTo(over);
-    assertThat(Json.parse(Json.bytes(over), HandedOver.class))
+    assertThat(Json.parse(Json.bytes(over), HostHandoverState.class))
         .usingRecursiveComparison()
         .isEqualTo(over);
   }
@@ -128,7 +129,7 @@ class LeftToTheNextTest {
   @Test
   void whatItsHomeHasNotHeardIsReadFromTheSpool() throws IOException {
     AtomicFile file = new AtomicFile(directory.resolve("guests"));
-    StoreMemory memory = new StoreMemory(null, file, (JsonMapper) Json.MAPPER);
+    DurableHostStateStore memory = new DurableHostStateStore(null, file, (JsonMapper) Json.MAPPER);
     Guest left = guest(null, Guest.Phase.LEFT, Lease.NONE, null);
     Guest ended = guest(null, Guest.Phase.ENDED, Lease.NONE, Exit.signal(9).because("time limit"));
     assertThat(memory.guest(golden("spooled-left-1", memory.content(left)))).isEqualTo(left);

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.keeper.Keeper;
@@ -13,11 +13,11 @@ import dev.mosey.node.stream.StreamSettings;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsEffect.StartBody;
-import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.policy.host.GuestsSettings;
+import dev.mosey.policy.host.HostEffect.StartBody;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.lease.Lease;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -55,16 +55,16 @@ final class ProcessFixture implements AutoCloseable {
   final Path directory;
   final Keeper keeper;
   final ActorTestKit kit = ActorTestKit.create();
-  final LinkedBlockingQueue<GuestsInput> told = new LinkedBlockingQueue<>();
+  final LinkedBlockingQueue<HostInput> told = new LinkedBlockingQueue<>();
   final Map<Integer, ByteArrayOutputStream> log = new HashMap<>();
-  final BodyFactory bodies;
+  final WorkloadFactory bodies;
   final Attachments attachments = new Attachments(StreamSettings.defaults().attached());
 
   /** Whether the home answers. */
   volatile boolean home = true;
 
   /** For what is written while the home does not answer. */
-  final OutputRoom room = new OutputRoom(64 << 20);
+  final OutputBufferPool room = new OutputBufferPool(64 << 20);
 
   /** What the kernel counts. */
   final Path counters;
@@ -102,7 +102,7 @@ final class ProcessFixture implements AutoCloseable {
             new Capacity(Resources.of(2, 1000), 4),
             settings,
             GuestsSettings.USUAL,
-            Rules.SAFE,
+            SafetyRules.SAFE,
             effect -> {},
             null,
             List::of,
@@ -110,7 +110,7 @@ final class ProcessFixture implements AutoCloseable {
             JobFiles.LOCAL,
             null,
             null);
-    this.bodies = new BodyFactory(parts, () -> {});
+    this.bodies = new WorkloadFactory(parts, () -> {});
     this.heart = Thread.ofVirtual().start(this::beat);
   }
 
@@ -156,11 +156,16 @@ final class ProcessFixture implements AutoCloseable {
 
   private GuestProcess.Shared shared() {
     return new GuestProcess.Shared(
-        parts.post(), told::add, parts.clock(), parts.settings(), new OutOfMemory(counters), room);
+        parts.post(),
+        told::add,
+        parts.clock(),
+        parts.settings(),
+        new OomKillDetector(counters),
+        room);
   }
 
   /** Goes on with the first incarnation, as the daemon before has left it. */
-  void adopt(JobSpec spec, HandedOver.Kept kept) {
+  void adopt(JobSpec spec, HostHandoverState.Kept kept) {
     StartBody start = new StartBody(ID, 1, spec, null, null, Long.MAX_VALUE, Map.of());
     Guest guest =
         new Guest(
@@ -194,19 +199,19 @@ final class ProcessFixture implements AutoCloseable {
             Map.of(),
             0,
             null);
-    HandedOver.Carried carried =
-        new HandedOver.Carried(guest, kept, OutputEnds.NONE, List.of(), null);
+    HostHandoverState.Carried carried =
+        new HostHandoverState.Carried(guest, kept, OutputEnds.NONE, List.of(), null);
     process =
         kit.spawn(
             GuestProcess.adopted(shared(), start, carried, bodies.make(start, null), () -> {}));
   }
 
   /** The next input of this kind; others before it are passed over, except failures. */
-  <T extends GuestsInput> T await(Class<T> type) {
+  <T extends HostInput> T await(Class<T> type) {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
     try {
       while (true) {
-        GuestsInput next = told.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+        HostInput next = told.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (next == null) {
           throw new AssertionError("no " + type.getSimpleName() + " within 40 s");
         }
@@ -214,9 +219,9 @@ final class ProcessFixture implements AutoCloseable {
           return type.cast(next);
         }
         boolean over =
-            next instanceof GuestsInput.BodyEnded
-                || next instanceof GuestsInput.BodyLost
-                || next instanceof GuestsInput.BodyFailedToStart;
+            next instanceof HostInput.BodyEnded
+                || next instanceof HostInput.BodyLost
+                || next instanceof HostInput.BodyFailedToStart;
         if (over) {
           throw new AssertionError("before " + type.getSimpleName() + ": " + next);
         }
@@ -248,7 +253,7 @@ final class ProcessFixture implements AutoCloseable {
   }
 
   /** The home: takes what comes in order, as long as it answers. */
-  private final class HomePost implements Post {
+  private final class HomePost implements Transport {
     @Override
     public HostId self() {
       return SELF;

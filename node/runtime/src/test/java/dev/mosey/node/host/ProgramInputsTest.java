@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.stream.FileBlobs;
-import dev.mosey.policy.host.GuestsInput.BodyFailedToStart;
+import dev.mosey.policy.host.HostInput.BodyFailedToStart;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;

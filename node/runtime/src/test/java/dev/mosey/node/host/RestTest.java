@@ -3,9 +3,9 @@ package dev.mosey.node.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.Await;
-import dev.mosey.policy.host.GuestsInput.BodyEnded;
-import dev.mosey.policy.host.GuestsInput.BodyPaused;
-import dev.mosey.policy.host.GuestsInput.BodyStarted;
+import dev.mosey.policy.host.HostInput.BodyEnded;
+import dev.mosey.policy.host.HostInput.BodyPaused;
+import dev.mosey.policy.host.HostInput.BodyStarted;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.MoveMode;

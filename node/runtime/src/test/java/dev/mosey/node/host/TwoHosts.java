@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.config.BootClock;
 import dev.mosey.node.files.JobFiles;
 import dev.mosey.node.keeper.Keeper;
@@ -12,7 +12,7 @@ import dev.mosey.node.user.Users;
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsSettings;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -90,7 +90,7 @@ final class TwoHosts implements AutoCloseable {
                 new Capacity(Resources.of(16, 100_000), 16),
                 settings,
                 GuestsSettings.USUAL,
-                Rules.SAFE,
+                SafetyRules.SAFE,
                 effect -> {},
                 null,
                 List::of,
@@ -185,7 +185,7 @@ final class TwoHosts implements AutoCloseable {
     keeper.close();
   }
 
-  private final class HostPost implements Post {
+  private final class HostPost implements Transport {
     private final HostId self;
 
     HostPost(HostId self) {
@@ -204,7 +204,7 @@ final class TwoHosts implements AutoCloseable {
   }
 
   /** Remembers nothing: these hosts are not restarted. */
-  private static final class Forgetful implements HostMemory {
+  private static final class Forgetful implements HostStateStore {
     @Override
     public Collection<BooksId> books() {
       return List.of();

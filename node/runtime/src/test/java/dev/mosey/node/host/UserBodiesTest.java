@@ -5,12 +5,12 @@ import static dev.mosey.node.testcluster.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.testcluster.TestUsers;
-import dev.mosey.node.user.ManyUsers;
-import dev.mosey.policy.host.GuestsInput.BodyEnded;
-import dev.mosey.policy.host.GuestsInput.BodyFailedToStart;
-import dev.mosey.policy.host.GuestsInput.BodyPaused;
-import dev.mosey.policy.host.GuestsInput.BodyStarted;
-import dev.mosey.policy.host.GuestsInput.OutputTakenAll;
+import dev.mosey.node.user.SystemUsers;
+import dev.mosey.policy.host.HostInput.BodyEnded;
+import dev.mosey.policy.host.HostInput.BodyFailedToStart;
+import dev.mosey.policy.host.HostInput.BodyPaused;
+import dev.mosey.policy.host.HostInput.BodyStarted;
+import dev.mosey.policy.host.HostInput.OutputTakenAll;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
@@ -41,7 +41,7 @@ class UserBodiesTest {
   @BeforeEach
   void begin() {
     people = new TestUsers(TestUsers.open(directory));
-    ManyUsers users = new ManyUsers(false, Duration.ofSeconds(20));
+    SystemUsers users = new SystemUsers(false, Duration.ofSeconds(20));
     bench = new ProcessFixture(directory, HostSettings.defaults(), users);
   }
 

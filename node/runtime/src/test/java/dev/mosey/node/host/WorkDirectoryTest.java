@@ -2,9 +2,9 @@ package dev.mosey.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.host.GuestsInput.BodyEnded;
-import dev.mosey.policy.host.GuestsInput.BodyFailedToStart;
-import dev.mosey.policy.host.GuestsInput.BodyStarted;
+import dev.mosey.policy.host.HostInput.BodyEnded;
+import dev.mosey.policy.host.HostInput.BodyFailedToStart;
+import dev.mosey.policy.host.HostInput.BodyStarted;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.job.Blob;
@@ -139,7 +139,7 @@ class WorkDirectoryTest {
     Files.writeString(work.resolve("out"), "made before");
     bench.adopt(
         HostSpecs.staged(null, List.of("out"), "echo again >out"),
-        new HandedOver.Kept(0, 0, 7, Exit.code(4), true, 0, 0, 0, null));
+        new HostHandoverState.Kept(0, 0, 7, Exit.code(4), true, 0, 0, 0, null));
     BodyEnded ended = bench.await(BodyEnded.class);
     assertThat(ended.exit()).isEqualTo(Exit.code(4));
     assertThat(files(ended.files())).containsExactly("out=made before");

@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.testcluster.Await;
 import dev.mosey.program.worker.Worker;
@@ -22,7 +22,7 @@ final class WorkerArchive {
 
   /** Puts it where a host looks for its own, whose guests have their directory in this one. */
   static void lendTo(Path directory) {
-    if (Files.isDirectory(ClassPlace.of(Worker.class))) {
+    if (Files.isDirectory(ClassLocation.of(Worker.class))) {
       return; // under mvn test: the JDK makes archives of jars only
     }
     try {

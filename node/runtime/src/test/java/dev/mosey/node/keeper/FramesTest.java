@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 class FramesTest {
   private static Map<String, Consumer<Frames>> frames() {
     byte[] bytes = "two\n".getBytes(StandardCharsets.UTF_8);
-    BodySpec spec =
-        BodySpec.of("sh", "-c", "exit 3")
+    WorkloadSpec spec =
+        WorkloadSpec.of("sh", "-c", "exit 3")
             .directory(Path.of("/tmp"))
             .environment(Map.of("A", "b"))
             .nice(5)
@@ -45,11 +45,11 @@ class FramesTest {
     all.put("heartbeat", to -> to.plain(Frames.HEARTBEAT, 0));
     all.put("spawn", to -> to.spawn(7, Frames.spawnPayload(spec, "fence")));
     all.put("lease", to -> to.setLease(7, 9_001));
-    all.put("credit", to -> to.credit(7, BodyStream.STDOUT, 65_536));
-    all.put("input", to -> to.input(7, BodyStream.STDIN, bytes));
-    all.put("stream end", to -> to.streamEnd(7, BodyStream.STDIN));
+    all.put("credit", to -> to.credit(7, WorkloadStream.STDOUT, 65_536));
+    all.put("input", to -> to.input(7, WorkloadStream.STDIN, bytes));
+    all.put("stream end", to -> to.streamEnd(7, WorkloadStream.STDIN));
     all.put("resize", to -> to.resize(7, 24, 80));
-    all.put("signal", to -> to.signal(7, 15, KeeperBody.Scope.TREE));
+    all.put("signal", to -> to.signal(7, 15, KeeperWorkload.Scope.TREE));
     all.put("freeze", to -> to.plain(Frames.FREEZE, 7));
     all.put("thaw", to -> to.plain(Frames.THAW, 7));
     all.put("kill", to -> to.plain(Frames.KILL, 7));

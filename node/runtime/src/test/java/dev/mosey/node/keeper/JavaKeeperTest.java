@@ -21,7 +21,7 @@ class JavaKeeperTest extends KeeperContract {
     Files.writeString(directory.resolve("again"), "exec /bin/sh again\n");
     for (int i = 0; i < BODIES; i++) {
       String mark = Keeping.newMark();
-      BodySpec body = Keeping.shell("sh again & exit 0", mark).directory(directory).build();
+      WorkloadSpec body = Keeping.shell("sh again & exit 0", mark).directory(directory).build();
       assertThat(run(body).exit().value()).isZero();
       Keeping.awaitNobody(mark);
     }

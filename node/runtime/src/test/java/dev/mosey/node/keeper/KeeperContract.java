@@ -43,7 +43,7 @@ abstract class KeeperContract {
     keeper.close();
   }
 
-  Recorder run(BodySpec spec) {
+  Recorder run(WorkloadSpec spec) {
     Recorder recorder = new Recorder();
     keeper.spawn(spec, recorder);
     return recorder;
@@ -59,14 +59,14 @@ abstract class KeeperContract {
     assertThat(recorder.exit().value()).isEqualTo(3);
     assertThat(recorder.exit().signalled()).isFalse();
     assertThat(recorder.started).isCompleted();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("out\n");
-    assertThat(recorder.text(BodyStream.STDERR)).isEqualTo("err\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("out\n");
+    assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("err\n");
     assertThat(recorder.orderBroken).hasNullValue();
   }
 
   @Test
   void tellsASignalFromAnExitStatus() {
-    BodyExit exit = run("kill -TERM $$").exit();
+    WorkloadExit exit = run("kill -TERM $$").exit();
     assertThat(exit.signalled()).isTrue();
     assertThat(exit.value()).isEqualTo(15);
     assertThat(exit.shellStatus()).isEqualTo(143);
@@ -74,10 +74,10 @@ abstract class KeeperContract {
 
   @Test
   void refusesAProgramThatIsNowhere() {
-    BodySpec spec =
-        BodySpec.of("no-such-program-here").environment(Keeping.environment("x")).build();
-    BodyRefusal refusal = Keeping.get(run(spec).refused);
-    assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.NOT_FOUND);
+    WorkloadSpec spec =
+        WorkloadSpec.of("no-such-program-here").environment(Keeping.environment("x")).build();
+    StartFailure refusal = Keeping.get(run(spec).refused);
+    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.NOT_FOUND);
     assertThat(refusal.shellStatus()).isEqualTo(127);
     assertThat(refusal.text()).isEqualTo("No such file or directory");
   }
@@ -86,8 +86,8 @@ abstract class KeeperContract {
   void refusesAFileThatIsNotExecutable() throws IOException {
     Path file = Files.writeString(directory.resolve("data"), "no program");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
-    BodyRefusal refusal = Keeping.get(run(BodySpec.of(file.toString()).build()).refused);
-    assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.NOT_EXECUTABLE);
+    StartFailure refusal = Keeping.get(run(WorkloadSpec.of(file.toString()).build()).refused);
+    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.NOT_EXECUTABLE);
     assertThat(refusal.shellStatus()).isEqualTo(126);
   }
 
@@ -95,8 +95,8 @@ abstract class KeeperContract {
   void refusesAMissingDirectoryBeforeAnythingRuns() {
     Path missing = directory.resolve("missing");
     Recorder recorder = run(Keeping.shell("true").directory(missing).build());
-    BodyRefusal refusal = Keeping.get(recorder.refused);
-    assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.DIRECTORY);
+    StartFailure refusal = Keeping.get(recorder.refused);
+    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.DIRECTORY);
     assertThat(refusal.errno()).isEqualTo(2);
     assertThat(recorder.started).isNotDone();
   }
@@ -104,15 +104,15 @@ abstract class KeeperContract {
   @Test
   void refusesAMissingInputFile() {
     Recorder recorder = run(Keeping.shell("cat").stdinFile(directory.resolve("missing")).build());
-    assertThat(Keeping.get(recorder.refused).reason()).isEqualTo(BodyRefusal.Reason.INPUT);
+    assertThat(Keeping.get(recorder.refused).reason()).isEqualTo(StartFailure.Reason.INPUT);
   }
 
   @Test
   void refusesABodyWhoseLeaseHasLapsedAlready() {
     Recorder recorder =
         run(Keeping.shell("true").leaseBootMillis(BootClock.system().millis() - 1).build());
-    BodyRefusal refusal = Keeping.get(recorder.refused);
-    assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.LEASE);
+    StartFailure refusal = Keeping.get(recorder.refused);
+    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.LEASE);
     assertThat(refusal.isTransient()).isTrue();
   }
 
@@ -121,21 +121,22 @@ abstract class KeeperContract {
     Path program = Files.writeString(directory.resolve("mine"), "#!/bin/sh\necho found $1\n");
     Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
     String path = "/nowhere:" + directory + ":/usr/bin:/bin";
-    BodySpec spec = BodySpec.of("mine", "it").environment(Map.of("PATH", path)).build();
+    WorkloadSpec spec = WorkloadSpec.of("mine", "it").environment(Map.of("PATH", path)).build();
     Recorder recorder = run(spec);
     assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("found it\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("found it\n");
   }
 
   @Test
   void runsWithTheUmaskThatItsEnvironmentNames() {
     var variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
     variables.put("MOSEY_UMASK", "0137");
-    Recorder recorder = run(BodySpec.of("/bin/sh", "-c", "umask").environment(variables).build());
+    Recorder recorder =
+        run(WorkloadSpec.of("/bin/sh", "-c", "umask").environment(variables).build());
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("0137\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0137\n");
     variables.put("MOSEY_UMASK", "none of them");
-    assertThat(run(BodySpec.of("true").environment(variables).build()).exit().value()).isZero();
+    assertThat(run(WorkloadSpec.of("true").environment(variables).build()).exit().value()).isZero();
   }
 
   @Test
@@ -143,13 +144,14 @@ abstract class KeeperContract {
     var variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
     variables.put("MOSEY_LIMITS", "stack=1048576 core=0 nofile=77 other=1 data=none");
     String script = "ulimit -s; ulimit -c; ulimit -n; printenv MOSEY_LIMITS";
-    Recorder recorder = run(BodySpec.of("/bin/sh", "-c", script).environment(variables).build());
+    Recorder recorder =
+        run(WorkloadSpec.of("/bin/sh", "-c", script).environment(variables).build());
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("1024\n0\n77\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("1024\n0\n77\n");
     variables.put("MOSEY_LIMITS", "nofile=999999999999999");
     String most = "[ $(ulimit -S -n) = $(ulimit -H -n) ]";
-    assertThat(run(BodySpec.of("/bin/sh", "-c", most).environment(variables).build()).exit())
-        .extracting(BodyExit::value)
+    assertThat(run(WorkloadSpec.of("/bin/sh", "-c", most).environment(variables).build()).exit())
+        .extracting(WorkloadExit::value)
         .isEqualTo(0);
   }
 
@@ -160,26 +162,28 @@ abstract class KeeperContract {
     Recorder recorder =
         run(Keeping.shell("cat; pwd").directory(directory).stdinFile(Path.of("input")).build());
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("from a file\n" + directory + "\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("from a file\n" + directory + "\n");
   }
 
   @Test
   void passesTheWholeInputThroughAPipeThatIsSlowerThanTheSender() {
     byte[] sent = pattern(3 << 20);
     Recorder recorder = new Recorder();
-    KeeperBody body = keeper.spawn(Keeping.shell("sleep 0.2; cat").stdinPipe().build(), recorder);
-    send(body, BodyStream.STDIN, sent);
-    body.end(BodyStream.STDIN);
+    KeeperWorkload body =
+        keeper.spawn(Keeping.shell("sleep 0.2; cat").stdinPipe().build(), recorder);
+    send(body, WorkloadStream.STDIN, sent);
+    body.end(WorkloadStream.STDIN);
     assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.bytes(BodyStream.STDOUT)).isEqualTo(sent);
+    assertThat(recorder.bytes(WorkloadStream.STDOUT)).isEqualTo(sent);
   }
 
   @Test
   void refusesMoreInputThanThereIsRoomFor() {
-    KeeperBody body = keeper.spawn(Keeping.shell("sleep 60").stdinPipe().build(), new Recorder());
-    body.write(BodyStream.STDIN, new byte[KeeperBody.INPUT_WINDOW_BYTES]);
-    byte[] one = new byte[KeeperBody.INPUT_WINDOW_BYTES];
-    assertThatThrownBy(() -> body.write(BodyStream.STDIN, one))
+    KeeperWorkload body =
+        keeper.spawn(Keeping.shell("sleep 60").stdinPipe().build(), new Recorder());
+    body.write(WorkloadStream.STDIN, new byte[KeeperWorkload.INPUT_WINDOW_BYTES]);
+    byte[] one = new byte[KeeperWorkload.INPUT_WINDOW_BYTES];
+    assertThatThrownBy(() -> body.write(WorkloadStream.STDIN, one))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("free in its input window");
     body.kill();
@@ -188,11 +192,12 @@ abstract class KeeperContract {
   @Test
   void takesInputThatNobodyReadsWithoutWaitingForEver() {
     Recorder recorder = new Recorder();
-    KeeperBody body =
+    KeeperWorkload body =
         keeper.spawn(Keeping.shell("exec <&-; sleep 60").stdinPipe().build(), recorder);
-    send(body, BodyStream.STDIN, new byte[1 << 20]);
+    send(body, WorkloadStream.STDIN, new byte[1 << 20]);
     Keeping.await(
-        "the window is free", () -> body.room(BodyStream.STDIN) == KeeperBody.INPUT_WINDOW_BYTES);
+        "the window is free",
+        () -> body.room(WorkloadStream.STDIN) == KeeperWorkload.INPUT_WINDOW_BYTES);
     body.kill();
     recorder.exit();
   }
@@ -202,12 +207,12 @@ abstract class KeeperContract {
     Recorder recorder = new Recorder();
     recorder.granting.set(false); // stdout is blocked all the while
     String script = "(yes | head -c 10000000; sleep 60) & read line <&3; echo \"got $line\" >&4";
-    KeeperBody body =
+    KeeperWorkload body =
         keeper.spawn(Keeping.shell(script).control().outputCreditBytes(1000).build(), recorder);
-    body.write(BodyStream.CONTROL, "hello\n".getBytes(StandardCharsets.UTF_8));
-    Keeping.await("an answer", () -> recorder.text(BodyStream.CONTROL).equals("got hello\n"));
+    body.write(WorkloadStream.CONTROL, "hello\n".getBytes(StandardCharsets.UTF_8));
+    Keeping.await("an answer", () -> recorder.text(WorkloadStream.CONTROL).equals("got hello\n"));
     recorder.granting.set(true);
-    body.grantOutput(BodySpec.CREDIT_BYTES_MAX);
+    body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
     assertThat(recorder.exit().value()).isZero();
   }
 
@@ -215,11 +220,11 @@ abstract class KeeperContract {
   void carriesLargeControlMessagesUnchanged() {
     byte[] sent = pattern(2 << 20);
     Recorder recorder = new Recorder();
-    KeeperBody body = keeper.spawn(Keeping.shell("cat <&3 >&4").control().build(), recorder);
-    send(body, BodyStream.CONTROL, sent);
-    body.end(BodyStream.CONTROL);
+    KeeperWorkload body = keeper.spawn(Keeping.shell("cat <&3 >&4").control().build(), recorder);
+    send(body, WorkloadStream.CONTROL, sent);
+    body.end(WorkloadStream.CONTROL);
     assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.bytes(BodyStream.CONTROL)).isEqualTo(sent);
+    assertThat(recorder.bytes(WorkloadStream.CONTROL)).isEqualTo(sent);
   }
 
   @Test
@@ -235,7 +240,7 @@ abstract class KeeperContract {
       expected.append(i).append('\n');
     }
     expected.setLength(FLOOD_BYTES);
-    assertThat(recorder.text(BodyStream.STDOUT).contentEquals(expected)).isTrue();
+    assertThat(recorder.text(WorkloadStream.STDOUT).contentEquals(expected)).isTrue();
     assertThat(recorder.orderBroken).hasNullValue();
   }
 
@@ -244,8 +249,8 @@ abstract class KeeperContract {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
     recorder.granting.set(false);
-    BodySpec spec = Keeping.shell("yes", mark).outputCreditBytes(100_000).build();
-    KeeperBody body = keeper.spawn(spec, recorder);
+    WorkloadSpec spec = Keeping.shell("yes", mark).outputCreditBytes(100_000).build();
+    KeeperWorkload body = keeper.spawn(spec, recorder);
     Keeping.await("its credit is used up", () -> recorder.received.get() >= 100_000);
     long pid = Keeping.get(recorder.started);
     awaitState("blocked while it writes", pid, 'S');
@@ -256,7 +261,7 @@ abstract class KeeperContract {
     body.grantOutput(50_000);
     Keeping.await("more", () -> recorder.received.get() >= atRest + 50_000);
     body.kill();
-    body.grantOutput(BodySpec.CREDIT_BYTES_MAX);
+    body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
     assertThat(recorder.exit().signalled()).isTrue();
   }
 
@@ -264,9 +269,10 @@ abstract class KeeperContract {
   void keepsTheLastOutputOfABodyThatHasNoCreditLeft() {
     Recorder recorder = new Recorder();
     recorder.granting.set(false);
-    BodySpec spec = Keeping.shell("printf 0123456789").outputCreditBytes(4).build();
-    KeeperBody body = keeper.spawn(spec, recorder);
-    Keeping.await("what the credit allows", () -> recorder.text(BodyStream.STDOUT).length() >= 4);
+    WorkloadSpec spec = Keeping.shell("printf 0123456789").outputCreditBytes(4).build();
+    KeeperWorkload body = keeper.spawn(spec, recorder);
+    Keeping.await(
+        "what the credit allows", () -> recorder.text(WorkloadStream.STDOUT).length() >= 4);
     Keeping.await("its end", () -> !ProcessHandle.of(Keeping.get(recorder.started)).isPresent());
     run("true").exit();
     if (keeper.supervision() == Keeper.Supervision.STRONG) {
@@ -274,36 +280,36 @@ abstract class KeeperContract {
     }
     body.grantOutput(100);
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("0123456789");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0123456789");
   }
 
   @Test
   void whoWritesWhatNobodyReadsAnyMoreLearnsItAndNobodyElseDoes() {
     Recorder recorder = new Recorder();
-    KeeperBody body = keeper.spawn(Keeping.shell("yes; echo $? >&2; exit 5").build(), recorder);
-    Keeping.await("its output", () -> !recorder.text(BodyStream.STDOUT).isEmpty());
-    body.end(BodyStream.STDOUT);
+    KeeperWorkload body = keeper.spawn(Keeping.shell("yes; echo $? >&2; exit 5").build(), recorder);
+    Keeping.await("its output", () -> !recorder.text(WorkloadStream.STDOUT).isEmpty());
+    body.end(WorkloadStream.STDOUT);
     assertThat(recorder.exit().value()).isEqualTo(5);
-    assertThat(recorder.text(BodyStream.STDERR)).isEqualTo("141\n");
+    assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("141\n");
   }
 
   @Test
   void signalsTheWholeTreeOrTheGroup() {
     String script = "trap 'echo group; exit 7' USR1; echo ready; while :; do sleep 0.05; done";
     Recorder recorder = new Recorder();
-    KeeperBody body = keeper.spawn(Keeping.shell(script).build(), recorder);
-    Keeping.await("ready", () -> recorder.text(BodyStream.STDOUT).contains("ready"));
-    body.signal(10, KeeperBody.Scope.GROUP);
-    BodyExit exit =
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script).build(), recorder);
+    Keeping.await("ready", () -> recorder.text(WorkloadStream.STDOUT).contains("ready"));
+    body.signal(10, KeeperWorkload.Scope.GROUP);
+    WorkloadExit exit =
         recorder.exit(); // sleep gets the signal as well, which ends it and not the shell
     assertThat(exit.value()).isEqualTo(7);
 
     String mark = Keeping.newMark();
     Recorder tree = new Recorder();
     String detached = "setsid sleep 300 & exec sleep 300";
-    KeeperBody other = keeper.spawn(Keeping.shell(detached, mark).build(), tree);
+    KeeperWorkload other = keeper.spawn(Keeping.shell(detached, mark).build(), tree);
     Keeping.awaitAtLeast(mark, 2);
-    other.signal(15, KeeperBody.Scope.TREE);
+    other.signal(15, KeeperWorkload.Scope.TREE);
     assertThat(tree.exit().value()).isEqualTo(15);
     Keeping.awaitNobody(mark);
   }
@@ -313,7 +319,7 @@ abstract class KeeperContract {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
     String script = "setsid sh -c 'while :; do :; done' & while :; do :; done";
-    KeeperBody body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
     Keeping.awaitAtLeast(mark, 2);
     body.freeze();
     Keeping.get(recorder.frozen);
@@ -344,9 +350,9 @@ abstract class KeeperContract {
     Recorder first = new Recorder();
     Recorder second = new Recorder();
     Recorder third = new Recorder();
-    KeeperBody lapses = keeper.spawn(Keeping.shell(loop, lapsing).build(), first);
-    KeeperBody goesOn = keeper.spawn(Keeping.shell(loop, renewed).build(), second);
-    KeeperBody needsNone = keeper.spawn(Keeping.shell(loop, free).build(), third);
+    KeeperWorkload lapses = keeper.spawn(Keeping.shell(loop, lapsing).build(), first);
+    KeeperWorkload goesOn = keeper.spawn(Keeping.shell(loop, renewed).build(), second);
+    KeeperWorkload needsNone = keeper.spawn(Keeping.shell(loop, free).build(), third);
     for (String mark : List.of(lapsing, renewed, free)) {
       Keeping.awaitAtLeast(mark, 3);
     }
@@ -370,7 +376,7 @@ abstract class KeeperContract {
   void aLeaseCanBeShortened() {
     Recorder recorder = new Recorder();
     long late = BootClock.system().millis() + 300_000;
-    BodySpec spec = Keeping.shell("sleep 300").leaseBootMillis(late).build();
+    WorkloadSpec spec = Keeping.shell("sleep 300").leaseBootMillis(late).build();
     keeper.spawn(spec, recorder).leaseUntil(BootClock.system().millis() + 200);
     Keeping.get(recorder.lapsed);
     recorder.awaitKilled();
@@ -382,7 +388,7 @@ abstract class KeeperContract {
     for (int i = 0; i < 20; i++) {
       Recorder recorder = new Recorder();
       long soon = BootClock.system().millis() + 20;
-      KeeperBody body =
+      KeeperWorkload body =
           keeper.spawn(Keeping.shell("sleep 300").leaseBootMillis(soon).build(), recorder);
       Keeping.await("the lease is over", () -> BootClock.system().millis() > soon);
       body.leaseUntil(soon + 300_000);
@@ -401,7 +407,7 @@ abstract class KeeperContract {
     keeper.close();
     assertThat(Keeping.alive(mark)).isEmpty();
     assertThat(Keeping.get(recorder.lost)).isEqualTo("the task supervisor was shut down");
-    BodySpec spec = Keeping.shell("true").build();
+    WorkloadSpec spec = Keeping.shell("true").build();
     assertThatThrownBy(() -> keeper.spawn(spec, new Recorder()))
         .isInstanceOf(KeeperException.class);
   }
@@ -425,16 +431,16 @@ abstract class KeeperContract {
   void tellsWhatATreeUses() {
     Recorder recorder = new Recorder();
     String script = "echo runs; (while :; do :; done) & sleep 300";
-    KeeperBody body = keeper.spawn(Keeping.shell(script).build(), recorder);
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script).build(), recorder);
     // While it becomes its program it has no memory to speak of.
-    Keeping.await("its word", () -> recorder.text(BodyStream.STDOUT).equals("runs\n"));
+    Keeping.await("its word", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
     Keeping.await(
         "some CPU time",
         () -> {
           keeper.requestUsage();
           return recorder.usage.isDone();
         });
-    BodyUsage usage = Keeping.get(recorder.usage);
+    WorkloadUsage usage = Keeping.get(recorder.usage);
     assertThat(usage.processes()).isBetween(1, 3);
     assertThat(usage.rssBytes()).isPositive();
     body.kill();
@@ -446,10 +452,10 @@ abstract class KeeperContract {
     try (Keeper small = start(Keeping.settings(Duration.ofMinutes(1), 2))) {
       Recorder first = new Recorder();
       Recorder third = new Recorder();
-      KeeperBody body = small.spawn(Keeping.shell("sleep 300").build(), first);
+      KeeperWorkload body = small.spawn(Keeping.shell("sleep 300").build(), first);
       small.spawn(Keeping.shell("sleep 300").build(), new Recorder());
       small.spawn(Keeping.shell("true").build(), third);
-      assertThat(Keeping.get(third.refused).reason()).isEqualTo(BodyRefusal.Reason.FULL);
+      assertThat(Keeping.get(third.refused).reason()).isEqualTo(StartFailure.Reason.FULL);
       body.kill();
       first.exit();
       Recorder fourth = new Recorder();
@@ -459,7 +465,7 @@ abstract class KeeperContract {
   }
 
   /** Sends as there is room. */
-  private static void send(KeeperBody body, BodyStream stream, byte[] bytes) {
+  private static void send(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
     for (int from = 0; from < bytes.length; ) {
       Keeping.await("room", () -> body.room(stream) > 0);
       int size = Math.min(body.room(stream), bytes.length - from);

@@ -29,11 +29,11 @@ class KeeperHandOverTest {
     Keeping.awaitNobody(mark);
   }
 
-  private NativeKeeper adopt(Handed handed) {
+  private NativeKeeper adopt(KeeperHandoverState handed) {
     return NativeKeeper.adopt(handed, settings, fence, _ -> {});
   }
 
-  private KeeperBody run(String script, Recorder recorder) {
+  private KeeperWorkload run(String script, Recorder recorder) {
     return first.spawn(Keeping.shell(script, mark).build(), recorder);
   }
 
@@ -41,10 +41,10 @@ class KeeperHandOverTest {
   void nothingThatABodySaysOrDoesBetweenTwoProgramsIsLost() throws IOException {
     Path go = directory.resolve("go");
     Recorder before = new Recorder();
-    KeeperBody body =
+    KeeperWorkload body =
         run("echo a; until [ -e " + go + " ]; do sleep 0.01; done; echo b; exit 3", before);
-    Keeping.await("its first line", () -> before.text(BodyStream.STDOUT).equals("a\n"));
-    Handed handed = first.handOver(PATIENCE);
+    Keeping.await("its first line", () -> before.text(WorkloadStream.STDOUT).equals("a\n"));
+    KeeperHandoverState handed = first.handOver(PATIENCE);
     Files.createFile(go);
     Keeping.await("the body has ended", () -> Keeping.alive(mark).isEmpty());
     assertThat(before.exited).isNotDone();
@@ -53,22 +53,22 @@ class KeeperHandOverTest {
     after.started.complete(0L);
     next.adopt(body.id(), after);
     next.goOn();
-    assertThat(after.exit()).extracting(BodyExit::value).isEqualTo(3);
-    assertThat(after.text(BodyStream.STDOUT)).isEqualTo("b\n");
+    assertThat(after.exit()).extracting(WorkloadExit::value).isEqualTo(3);
+    assertThat(after.text(WorkloadStream.STDOUT)).isEqualTo("b\n");
     assertThat(after.orderBroken).hasValue(null);
-    assertThat(before.text(BodyStream.STDOUT)).isEqualTo("a\n");
+    assertThat(before.text(WorkloadStream.STDOUT)).isEqualTo("a\n");
     assertThat(before.lost).isNotDone();
   }
 
   @Test
   void theNextProgramRulesOverWhatItAdoptedAndStartsMore() {
     Recorder before = new Recorder();
-    KeeperBody body = run("sleep 300", before);
+    KeeperWorkload body = run("sleep 300", before);
     Keeping.get(before.started);
     NativeKeeper next = adopt(first.handOver(PATIENCE));
     Recorder after = new Recorder();
     after.started.complete(0L);
-    KeeperBody adopted = next.adopt(body.id(), after);
+    KeeperWorkload adopted = next.adopt(body.id(), after);
     next.goOn();
     Recorder another = new Recorder();
     next.spawn(Keeping.shell("exit 4", mark).build(), another);
@@ -81,20 +81,20 @@ class KeeperHandOverTest {
   @Test
   void whatIsAskedOfABodyBetweenTwoProgramsReachesIt() {
     Recorder before = new Recorder();
-    KeeperBody body =
+    KeeperWorkload body =
         first.spawn(Keeping.shell("read a; echo $a", mark).stdinPipe().build(), before);
     Keeping.get(before.started);
-    Handed handed = first.handOver(PATIENCE);
-    body.write(BodyStream.STDIN, "late\n".getBytes(StandardCharsets.UTF_8));
+    KeeperHandoverState handed = first.handOver(PATIENCE);
+    body.write(WorkloadStream.STDIN, "late\n".getBytes(StandardCharsets.UTF_8));
     NativeKeeper next = adopt(first.complete(handed));
     Recorder after = new Recorder();
     after.started.complete(0L);
-    KeeperBody adopted = next.adopt(body.id(), after);
-    assertThat(adopted.room(BodyStream.STDIN)).isEqualTo(KeeperBody.INPUT_WINDOW_BYTES - 5);
+    KeeperWorkload adopted = next.adopt(body.id(), after);
+    assertThat(adopted.room(WorkloadStream.STDIN)).isEqualTo(KeeperWorkload.INPUT_WINDOW_BYTES - 5);
     next.goOn();
     assertThat(after.exit().value()).isZero();
-    assertThat(after.text(BodyStream.STDOUT)).isEqualTo("late\n");
-    assertThat(adopted.room(BodyStream.STDIN)).isEqualTo(KeeperBody.INPUT_WINDOW_BYTES);
+    assertThat(after.text(WorkloadStream.STDOUT)).isEqualTo("late\n");
+    assertThat(adopted.room(WorkloadStream.STDIN)).isEqualTo(KeeperWorkload.INPUT_WINDOW_BYTES);
   }
 
   @Test
@@ -119,7 +119,7 @@ class KeeperHandOverTest {
   @Test
   void aLeaseLapsesBetweenTwoProgramsAsWell() {
     Recorder recorder = new Recorder();
-    KeeperBody body = run("sleep 300", recorder);
+    KeeperWorkload body = run("sleep 300", recorder);
     Keeping.get(recorder.started);
     long lease = BootClock.system().millis() + 600;
     body.leaseUntil(lease);
@@ -131,7 +131,7 @@ class KeeperHandOverTest {
   @Test
   void itIsHandedOnMoreThanOnce() {
     Recorder recorder = new Recorder();
-    KeeperBody body = run("sleep 300", recorder);
+    KeeperWorkload body = run("sleep 300", recorder);
     Keeping.get(recorder.started);
     NativeKeeper second = adopt(first.handOver(PATIENCE));
     second.adopt(body.id(), new Recorder());

@@ -2,8 +2,8 @@ package dev.mosey.node.keeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.config.Problems;
-import dev.mosey.node.config.Problems.Problem;
+import dev.mosey.node.config.ConfigProblems;
+import dev.mosey.node.config.ConfigProblems.Problem;
 import dev.mosey.node.config.SettingsLoader;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class KeeperSettingsTest {
   private final Map<String, String> environment = new TreeMap<>(Map.of("HOME", "/home/ann"));
-  private final Problems problems = new Problems();
+  private final ConfigProblems problems = new ConfigProblems();
 
   private KeeperSettings load() {
     return SettingsLoader.load(Map.of("name", "alpha"), null, environment, problems).keeper();

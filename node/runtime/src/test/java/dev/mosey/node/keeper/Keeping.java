@@ -47,12 +47,12 @@ final class Keeping {
     return NativeKeeper.start(Keepers.find(settings).orElseThrow(), settings, fence, _ -> {});
   }
 
-  static BodySpec.Builder shell(String script) {
+  static WorkloadSpec.Builder shell(String script) {
     return shell(script, newMark());
   }
 
-  static BodySpec.Builder shell(String script, String mark) {
-    return BodySpec.of("/bin/sh", "-c", script).environment(environment(mark));
+  static WorkloadSpec.Builder shell(String script, String mark) {
+    return WorkloadSpec.of("/bin/sh", "-c", script).environment(environment(mark));
   }
 
   static Map<String, String> environment(String mark) {
@@ -113,31 +113,31 @@ final class Keeping {
   }
 
   /** Records what a keeper tells, and grants output as it takes it, unless told not to. */
-  static class Recorder implements BodyListener {
+  static class Recorder implements WorkloadListener {
     final CompletableFuture<Long> started = new CompletableFuture<>();
-    final CompletableFuture<BodyExit> exited = new CompletableFuture<>();
-    final CompletableFuture<BodyRefusal> refused = new CompletableFuture<>();
+    final CompletableFuture<WorkloadExit> exited = new CompletableFuture<>();
+    final CompletableFuture<StartFailure> refused = new CompletableFuture<>();
     final CompletableFuture<String> lost = new CompletableFuture<>();
-    final CompletableFuture<BodyUsage> usage = new CompletableFuture<>();
+    final CompletableFuture<WorkloadUsage> usage = new CompletableFuture<>();
     final CompletableFuture<Void> lapsed = new CompletableFuture<>();
     final CompletableFuture<Void> frozen = new CompletableFuture<>();
     final AtomicReference<String> orderBroken = new AtomicReference<>();
     final AtomicInteger received = new AtomicInteger();
     final AtomicInteger stops = new AtomicInteger();
     final AtomicBoolean granting = new AtomicBoolean(true);
-    private final Map<BodyStream, ByteArrayOutputStream> streams =
+    private final Map<WorkloadStream, ByteArrayOutputStream> streams =
         Map.of(
-            BodyStream.STDOUT, new ByteArrayOutputStream(),
-            BodyStream.STDERR, new ByteArrayOutputStream(),
-            BodyStream.CONTROL, new ByteArrayOutputStream());
+            WorkloadStream.STDOUT, new ByteArrayOutputStream(),
+            WorkloadStream.STDERR, new ByteArrayOutputStream(),
+            WorkloadStream.CONTROL, new ByteArrayOutputStream());
 
     @Override
-    public void started(KeeperBody body, long pid) {
+    public void started(KeeperWorkload body, long pid) {
       started.complete(pid);
     }
 
     @Override
-    public void output(KeeperBody body, BodyStream stream, byte[] bytes) {
+    public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
       if (!started.isDone()) {
         orderBroken.set("output before started");
       }
@@ -151,12 +151,12 @@ final class Keeping {
     }
 
     @Override
-    public void control(KeeperBody body, byte[] bytes) {
-      record(BodyStream.CONTROL, bytes);
+    public void control(KeeperWorkload body, byte[] bytes) {
+      record(WorkloadStream.CONTROL, bytes);
       body.grantControl(bytes.length);
     }
 
-    private void record(BodyStream stream, byte[] bytes) {
+    private void record(WorkloadStream stream, byte[] bytes) {
       ByteArrayOutputStream kept = streams.get(stream);
       synchronized (kept) {
         kept.writeBytes(bytes);
@@ -165,7 +165,7 @@ final class Keeping {
     }
 
     @Override
-    public void exited(KeeperBody body, BodyExit exit) {
+    public void exited(KeeperWorkload body, WorkloadExit exit) {
       if (lost.isDone() || refused.isDone()) {
         orderBroken.set("exited after its end");
       }
@@ -173,7 +173,7 @@ final class Keeping {
     }
 
     @Override
-    public void refused(KeeperBody body, BodyRefusal refusal) {
+    public void refused(KeeperWorkload body, StartFailure refusal) {
       if (started.isDone()) {
         orderBroken.set("refused after started");
       }
@@ -181,7 +181,7 @@ final class Keeping {
     }
 
     @Override
-    public void lost(KeeperBody body, String reason) {
+    public void lost(KeeperWorkload body, String reason) {
       if (exited.isDone()) {
         orderBroken.set("lost after exited");
       }
@@ -189,37 +189,37 @@ final class Keeping {
     }
 
     @Override
-    public void leaseLapsed(KeeperBody body) {
+    public void leaseLapsed(KeeperWorkload body) {
       lapsed.complete(null);
     }
 
     @Override
-    public void frozen(KeeperBody body) {
+    public void frozen(KeeperWorkload body) {
       frozen.complete(null);
     }
 
     @Override
-    public void stopped(KeeperBody body) {
+    public void stopped(KeeperWorkload body) {
       stops.incrementAndGet();
     }
 
     @Override
-    public void usage(KeeperBody body, BodyUsage used) {
+    public void usage(KeeperWorkload body, WorkloadUsage used) {
       usage.complete(used);
     }
 
-    byte[] bytes(BodyStream stream) {
+    byte[] bytes(WorkloadStream stream) {
       ByteArrayOutputStream kept = streams.get(stream);
       synchronized (kept) {
         return kept.toByteArray();
       }
     }
 
-    String text(BodyStream stream) {
+    String text(WorkloadStream stream) {
       return new String(bytes(stream), StandardCharsets.UTF_8);
     }
 
-    BodyExit exit() {
+    WorkloadExit exit() {
       return get(exited);
     }
 

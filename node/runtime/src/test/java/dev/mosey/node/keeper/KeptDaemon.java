@@ -14,7 +14,7 @@ final class KeptDaemon {
   public static void main(String[] arguments) {
     KeeperSettings settings = Keeping.settings(Duration.ofMillis(Long.parseLong(arguments[2])));
     NativeKeeper keeper = Keeping.nativeKeeper(settings, arguments[0]);
-    for (BodyKind kind : BodyKind.values()) {
+    for (WorkloadKind kind : WorkloadKind.values()) {
       keeper.spawn(kind.spec(arguments[1]).build(), new Keeping.Recorder());
     }
     System.out.println("ready " + keeper.pid());

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Who survives what. The daemon is a JVM of its own with one body of each {@link BodyKind};
+ * Who survives what. The daemon is a JVM of its own with one body of each {@link WorkloadKind};
  * survivors are found by a mark in their environment. Where the daemon is to live on it is stopped
  * first, so that nothing but keeper and wardens can do the killing.
  */
@@ -39,7 +39,7 @@ class KillMatrixTest {
   @AfterEach
   void cleanUp() {
     daemons.forEach(Process::destroyForcibly);
-    FenceSweep.sweep(fence);
+    OrphanSweep.sweep(fence);
   }
 
   private Process startDaemon(long silenceMs) throws IOException {
@@ -68,7 +68,7 @@ class KillMatrixTest {
         continue;
       }
       keeperPid = Long.parseLong(line.substring("ready ".length()));
-      for (BodyKind kind : BodyKind.values()) {
+      for (WorkloadKind kind : WorkloadKind.values()) {
         kind.awaitInFull(mark);
       }
       return process;
@@ -78,7 +78,7 @@ class KillMatrixTest {
 
   private Collection<Long> wardens() {
     Collection<Long> wardens = Keeping.children(keeperPid);
-    assertThat(wardens).hasSize(BodyKind.values().length);
+    assertThat(wardens).hasSize(WorkloadKind.values().length);
     return wardens;
   }
 
@@ -92,7 +92,7 @@ class KillMatrixTest {
   }
 
   private void awaitNoSurvivors() {
-    for (BodyKind kind : BodyKind.values()) {
+    for (WorkloadKind kind : WorkloadKind.values()) {
       Keeping.awaitNobody(kind.mark(mark));
     }
   }
@@ -117,7 +117,7 @@ class KillMatrixTest {
     Process daemon = startDaemon(NEVER_SILENT_MS);
     stop(daemon.pid());
     SystemCalls.kill(daemon.pid(), SystemCalls.SIGCONT);
-    for (BodyKind kind : BodyKind.values()) {
+    for (WorkloadKind kind : WorkloadKind.values()) {
       kind.awaitInFull(mark);
     }
   }
@@ -136,7 +136,7 @@ class KillMatrixTest {
     // Both have judged each other by now.
     LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     assertThat(ProcessHandle.of(keeperPid)).isPresent();
-    for (BodyKind kind : BodyKind.values()) {
+    for (WorkloadKind kind : WorkloadKind.values()) {
       assertThat(Keeping.alive(kind.mark(mark))).isNotEmpty();
     }
   }
@@ -173,13 +173,13 @@ class KillMatrixTest {
     all.add(daemon.pid());
     all.forEach(KillMatrixTest::stop); // so that none of them sees another die
     all.forEach(KillMatrixTest::kill);
-    Keeping.awaitNobody(BodyKind.PLAIN.mark(mark)); // the kernel's death signal
-    assertThat(Keeping.alive(BodyKind.SETSID_CHILD.mark(mark))).isNotEmpty();
-    FenceSweep.Result swept = FenceSweep.sweep(fence);
+    Keeping.awaitNobody(WorkloadKind.PLAIN.mark(mark)); // the kernel's death signal
+    assertThat(Keeping.alive(WorkloadKind.SETSID_CHILD.mark(mark))).isNotEmpty();
+    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
     awaitNoSurvivors();
     assertThat(swept.left()).isEmpty();
-    assertThat(swept.found()).extracting(FenceSweep.Survivor::command).contains("sleep 300");
-    assertThat(FenceSweep.sweep(fence).found()).isEmpty();
+    assertThat(swept.found()).extracting(OrphanSweep.Survivor::command).contains("sleep 300");
+    assertThat(OrphanSweep.sweep(fence).found()).isEmpty();
   }
 
   @Test
@@ -187,10 +187,10 @@ class KillMatrixTest {
     Process daemon = startDaemon(NEVER_SILENT_MS);
     stop(keeperPid);
     kill(daemon.pid());
-    for (BodyKind kind : BodyKind.values()) {
+    for (WorkloadKind kind : WorkloadKind.values()) {
       assertThat(Keeping.alive(kind.mark(mark))).isNotEmpty();
     }
-    FenceSweep.sweep(fence);
+    OrphanSweep.sweep(fence);
     awaitNoSurvivors();
     Keeping.await("the keeper is gone", () -> ProcessHandle.of(keeperPid).isEmpty());
   }
@@ -198,47 +198,47 @@ class KillMatrixTest {
   @Test
   void aSweepSparesOtherFences() throws IOException {
     startDaemon(NEVER_SILENT_MS);
-    assertThat(FenceSweep.sweep(fence.substring(1)).found()).isEmpty();
-    assertThat(FenceSweep.sweep(fence.substring(0, fence.length() - 1)).found()).isEmpty();
-    for (BodyKind kind : BodyKind.values()) {
+    assertThat(OrphanSweep.sweep(fence.substring(1)).found()).isEmpty();
+    assertThat(OrphanSweep.sweep(fence.substring(0, fence.length() - 1)).found()).isEmpty();
+    for (WorkloadKind kind : WorkloadKind.values()) {
       kind.awaitInFull(mark);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void nothingSurvivesTheLapseOfItsLeaseAndTheOthersLiveOn(BodyKind kind) {
+  void nothingSurvivesTheLapseOfItsLeaseAndTheOthersLiveOn(WorkloadKind kind) {
     try (NativeKeeper keeper =
         Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
       String others = Keeping.newMark();
-      keeper.spawn(BodyKind.SETSID_CHILD.spec(others).build(), new Recorder());
+      keeper.spawn(WorkloadKind.SETSID_CHILD.spec(others).build(), new Recorder());
       Recorder recorder = new Recorder();
-      KeeperBody body = keeper.spawn(kind.spec(mark).build(), recorder);
+      KeeperWorkload body = keeper.spawn(kind.spec(mark).build(), recorder);
       kind.awaitInFull(mark);
       body.leaseUntil(BootClock.system().millis() + 100);
       Keeping.get(recorder.lapsed);
       recorder.awaitKilled();
       assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
       Keeping.awaitNobody(kind.mark(mark));
-      BodyKind.SETSID_CHILD.awaitInFull(others);
+      WorkloadKind.SETSID_CHILD.awaitInFull(others);
     }
   }
 
   @Test
   void aKilledWardenIsReportedAsALostBodyOnceNothingOfItIsLeft() {
-    EnumMap<BodyKind, Recorder> recorders = new EnumMap<>(BodyKind.class);
+    EnumMap<WorkloadKind, Recorder> recorders = new EnumMap<>(WorkloadKind.class);
     try (NativeKeeper keeper =
         Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
-      for (BodyKind kind : BodyKind.values()) {
+      for (WorkloadKind kind : WorkloadKind.values()) {
         recorders.put(kind, new Recorder());
         keeper.spawn(kind.spec(mark).build(), recorders.get(kind));
       }
       keeperPid = keeper.pid();
-      for (BodyKind kind : BodyKind.values()) {
+      for (WorkloadKind kind : WorkloadKind.values()) {
         kind.awaitInFull(mark);
       }
       wardens().forEach(KillMatrixTest::kill);
-      for (BodyKind kind : BodyKind.values()) {
+      for (WorkloadKind kind : WorkloadKind.values()) {
         assertThat(Keeping.get(recorders.get(kind).lost))
             .isEqualTo("the task's supervisor process died");
         assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
@@ -255,12 +255,12 @@ class KillMatrixTest {
     try (NativeKeeper keeper =
         Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
       Recorder recorder = new Recorder();
-      keeper.spawn(BodyKind.FORKING_FOREVER.spec(mark).build(), recorder);
-      BodyKind.FORKING_FOREVER.awaitInFull(mark);
+      keeper.spawn(WorkloadKind.FORKING_FOREVER.spec(mark).build(), recorder);
+      WorkloadKind.FORKING_FOREVER.awaitInFull(mark);
       kill(keeper.pid());
       assertThat(Keeping.get(recorder.lost))
           .isEqualTo("the task supervisor (mosd-keeper) has exited");
-      assertThat(Keeping.alive(BodyKind.FORKING_FOREVER.mark(mark))).isEmpty();
+      assertThat(Keeping.alive(WorkloadKind.FORKING_FOREVER.mark(mark))).isEmpty();
     }
   }
 }

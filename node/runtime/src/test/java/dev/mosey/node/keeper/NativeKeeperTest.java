@@ -51,11 +51,14 @@ class NativeKeeperTest extends KeeperContract {
     Path autogroup = Path.of("/proc/sys/kernel/sched_autogroup_enabled");
     Recorder recorder = new Recorder();
     String script = "ls /proc/self/fd; env; sleep 300";
-    KeeperBody body = keeper.spawn(Keeping.shell(script).nice(7).build(), recorder);
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script).nice(7).build(), recorder);
     long pid = Keeping.get(recorder.started);
-    Keeping.await("its output", () -> recorder.text(BodyStream.STDOUT).contains("MOSEY_FENCE="));
+    Keeping.await(
+        "its output", () -> recorder.text(WorkloadStream.STDOUT).contains("MOSEY_FENCE="));
     // 3 is the directory that ls itself reads.
-    assertThat(recorder.text(BodyStream.STDOUT)).startsWith("0\n1\n2\n3\n").doesNotContain("\n4\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT))
+        .startsWith("0\n1\n2\n3\n")
+        .doesNotContain("\n4\n");
     String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
     assertThat(fields[3]).as("session").isEqualTo(Long.toString(pid));
@@ -71,23 +74,23 @@ class NativeKeeperTest extends KeeperContract {
   @Test
   void tellsWhoEndedByItselfFromWhoWasAskedTo() {
     Recorder tidy = new Recorder();
-    KeeperBody asked =
+    KeeperWorkload asked =
         keeper.spawn(
             Keeping.shell("trap 'exit 0' TERM; echo ready; sleep 300 & wait").build(), tidy);
     awaitOutput(tidy, "ready");
-    asked.signal(SIGTERM, KeeperBody.Scope.GROUP);
+    asked.signal(SIGTERM, KeeperWorkload.Scope.GROUP);
     assertThat(tidy.exit().value()).isEqualTo(0);
     assertThat(tidy.exit().hasHeard(SIGTERM)).isTrue();
 
     // It has ended, which is told when its last output is: so the wish comes in between.
     Recorder sooner = new Recorder();
     sooner.granting.set(false);
-    KeeperBody before =
+    KeeperWorkload before =
         keeper.spawn(
             Keeping.shell("head -c 3000 /dev/zero").outputCreditBytes(1000).build(), sooner);
     long pid = Keeping.get(sooner.started);
     Keeping.await("its end", () -> !Files.exists(Path.of("/proc/" + pid)));
-    before.signal(SIGTERM, KeeperBody.Scope.GROUP);
+    before.signal(SIGTERM, KeeperWorkload.Scope.GROUP);
     before.grantOutput(10_000);
     assertThat(sooner.exit().hasHeard(SIGTERM)).isFalse();
   }
@@ -107,13 +110,14 @@ class NativeKeeperTest extends KeeperContract {
     return recorder.exit().endedWithIt();
   }
 
-  private static void type(KeeperBody body, String keys) {
-    body.write(BodyStream.STDIN, keys.getBytes(StandardCharsets.US_ASCII));
+  private static void type(KeeperWorkload body, String keys) {
+    body.write(WorkloadStream.STDIN, keys.getBytes(StandardCharsets.US_ASCII));
   }
 
   private static void awaitOutput(Recorder recorder, String text) {
     Keeping.await(
-        "'" + text + "' on its terminal", () -> recorder.text(BodyStream.STDOUT).contains(text));
+        "'" + text + "' on its terminal",
+        () -> recorder.text(WorkloadStream.STDOUT).contains(text));
   }
 
   @Test
@@ -122,13 +126,13 @@ class NativeKeeperTest extends KeeperContract {
     for (int i = 0; i < 3; i++) {
       Recorder recorder = new Recorder();
       String script = "echo ready; while read word; do echo got $word; done; tty";
-      KeeperBody body =
+      KeeperWorkload body =
           keeper.spawn(Keeping.shell(script).terminal(24, 80, false).build(), recorder);
       awaitOutput(recorder, "ready");
       type(body, CTRL_Z);
       Keeping.await("it is told", () -> recorder.stops.get() == 1);
       awaitState("it stands still", Keeping.get(recorder.started), 'T');
-      body.signal(SIGCONT, KeeperBody.Scope.GROUP);
+      body.signal(SIGCONT, KeeperWorkload.Scope.GROUP);
       type(body, "one\n");
       awaitOutput(recorder, "got one");
       body.freeze();
@@ -136,7 +140,7 @@ class NativeKeeperTest extends KeeperContract {
       body.thaw();
       type(body, "two\n" + CTRL_D);
       assertThat(recorder.exit().value()).isZero();
-      assertThat(recorder.text(BodyStream.STDOUT)).contains("got two").contains("/dev/pts/");
+      assertThat(recorder.text(WorkloadStream.STDOUT)).contains("got two").contains("/dev/pts/");
       assertThat(recorder.stops).as("a freeze is nobody's Ctrl-Z").hasValue(1);
     }
   }
@@ -145,17 +149,17 @@ class NativeKeeperTest extends KeeperContract {
   void whatHandlesCtrlZItselfDoesSoUndisturbed() {
     Recorder raw = new Recorder();
     String script = "stty raw -echo; echo ready; head -c 1 | od -An -tx1";
-    KeeperBody reads = keeper.spawn(Keeping.shell(script).terminal(24, 80, false).build(), raw);
+    KeeperWorkload reads = keeper.spawn(Keeping.shell(script).terminal(24, 80, false).build(), raw);
     awaitOutput(raw, "ready");
     type(reads, CTRL_Z);
     assertThat(raw.exit().value()).isZero();
-    assertThat(raw.text(BodyStream.STDOUT)).contains("1a");
+    assertThat(raw.text(WorkloadStream.STDOUT)).contains("1a");
     assertThat(raw.stops).hasValue(0);
 
     Recorder recorder = new Recorder();
-    BodySpec.Builder spec =
-        BodySpec.of("/bin/sh", "-i").environment(Keeping.environment(Keeping.newMark()));
-    KeeperBody shell = keeper.spawn(spec.terminal(24, 80, false).build(), recorder);
+    WorkloadSpec.Builder spec =
+        WorkloadSpec.of("/bin/sh", "-i").environment(Keeping.environment(Keeping.newMark()));
+    KeeperWorkload shell = keeper.spawn(spec.terminal(24, 80, false).build(), recorder);
     type(shell, "sh -c 'echo its $((40 + 2)); exec sleep 300'\n");
     awaitOutput(recorder, "its 42");
     type(shell, CTRL_Z);
@@ -171,13 +175,14 @@ class NativeKeeperTest extends KeeperContract {
     // A file in the place of the kernel's: 0 is whoever writes it.
     Path joined = Files.writeString(directory.resolve("cgroup.procs"), "");
     HashMap<String, String> variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
-    variables.put(BodySpec.CGROUP, directory.toString());
+    variables.put(WorkloadSpec.CGROUP, directory.toString());
     String script = "cat " + joined + "; printenv MOSEY_CGROUP";
-    Recorder recorder = run(BodySpec.of("/bin/sh", "-c", script).environment(variables).build());
+    Recorder recorder =
+        run(WorkloadSpec.of("/bin/sh", "-c", script).environment(variables).build());
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("0");
-    variables.put(BodySpec.CGROUP, "/none");
-    assertThat(run(BodySpec.of("true").environment(variables).build()).exit().value()).isZero();
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("0");
+    variables.put(WorkloadSpec.CGROUP, "/none");
+    assertThat(run(WorkloadSpec.of("true").environment(variables).build()).exit().value()).isZero();
   }
 
   private static String autogroupOf(long pid) {
@@ -193,7 +198,7 @@ class NativeKeeperTest extends KeeperContract {
     String script =
         "(i=0; while [ $i -lt 100000 ]; do i=$((i+1)); done) & wait; head -c 30000000 /dev/zero |"
             + " tail -c 1 >/dev/null";
-    BodyExit exit = run(script).exit();
+    WorkloadExit exit = run(script).exit();
     assertThat(exit.userMicros()).isGreaterThan(10_000);
     assertThat(exit.peakRssBytes()).isGreaterThan(1 << 20);
   }
@@ -202,29 +207,29 @@ class NativeKeeperTest extends KeeperContract {
   void aVariableKeepsItsBytesThoughTheyAreNoText() {
     var variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
     variables.put("LATIN", ByteText.of(new byte[] {'c', 'a', 'f', (byte) 0xe9}));
-    Recorder recorder = run(BodySpec.of("printenv", "LATIN").environment(variables).build());
+    Recorder recorder = run(WorkloadSpec.of("printenv", "LATIN").environment(variables).build());
     recorder.exit();
-    assertThat(recorder.bytes(BodyStream.STDOUT)).containsExactly('c', 'a', 'f', 0xe9, '\n');
+    assertThat(recorder.bytes(WorkloadStream.STDOUT)).containsExactly('c', 'a', 'f', 0xe9, '\n');
   }
 
   @Test
   void appliesLimits() {
-    BodySpec spec =
+    WorkloadSpec spec =
         Keeping.shell("ulimit -n; ulimit -f").limit(ResourceLimit.OPEN_FILES, 77).build();
     Recorder recorder = run(spec);
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).startsWith("77\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).startsWith("77\n");
   }
 
   @Test
   void refusesACommandThatIsTooLargeAndLivesOn() {
-    BodySpec spec = BodySpec.of("/bin/echo", "x".repeat(2 << 20)).build();
+    WorkloadSpec spec = WorkloadSpec.of("/bin/echo", "x".repeat(2 << 20)).build();
     assertThatThrownBy(() -> keeper.spawn(spec, new Recorder()))
         .isInstanceOf(KeeperException.class)
         .hasMessageContaining("bytes (limit: 1048576)");
-    BodySpec tooLongForTheKernel = BodySpec.of("/bin/echo", "x".repeat(500_000)).build();
-    BodyRefusal refusal = Keeping.get(run(tooLongForTheKernel).refused);
-    assertThat(refusal.reason()).isEqualTo(BodyRefusal.Reason.NOT_EXECUTABLE);
+    WorkloadSpec tooLongForTheKernel = WorkloadSpec.of("/bin/echo", "x".repeat(500_000)).build();
+    StartFailure refusal = Keeping.get(run(tooLongForTheKernel).refused);
+    assertThat(refusal.reason()).isEqualTo(StartFailure.Reason.NOT_EXECUTABLE);
     assertThat(refusal.text()).isEqualTo("Argument list too long");
     assertThat(run("true").exit().value()).isZero();
   }
@@ -235,7 +240,7 @@ class NativeKeeperTest extends KeeperContract {
     Recorder recorder = new Recorder();
     // The body stops its own warden, and starts something that would outlive it.
     String script = "setsid sleep 300 & kill -STOP $PPID; sleep 300";
-    KeeperBody body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
     Keeping.awaitAtLeast(mark, 3);
     body.kill();
     assertThat(recorder.exit().value()).isEqualTo(9);
@@ -246,7 +251,7 @@ class NativeKeeperTest extends KeeperContract {
   void doesNotReviveALeaseThatLapsedWhileItsRenewalWaited() {
     Recorder recorder = new Recorder();
     long soon = BootClock.system().millis() + 1500;
-    KeeperBody body =
+    KeeperWorkload body =
         keeper.spawn(Keeping.shell("sleep 300").leaseBootMillis(soon).build(), recorder);
     Keeping.get(recorder.started);
     SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
@@ -264,7 +269,7 @@ class NativeKeeperTest extends KeeperContract {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
     String script = "setsid sleep 300 & sleep 300";
-    KeeperBody body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
+    KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
     Keeping.awaitAtLeast(mark, 3);
     body.leaseUntil(BootClock.system().millis() + 1500);
     assertThat(run("true").exit().value()).as("the lease was read before").isZero();
@@ -282,8 +287,8 @@ class NativeKeeperTest extends KeeperContract {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
     long soon = BootClock.system().millis() + 1000;
-    BodySpec spec = Keeping.shell("exec sleep 300", mark).leaseBootMillis(soon).build();
-    KeeperBody body = keeper.spawn(spec, recorder);
+    WorkloadSpec spec = Keeping.shell("exec sleep 300", mark).leaseBootMillis(soon).build();
+    KeeperWorkload body = keeper.spawn(spec, recorder);
     body.leaseUntil(soon + 1500);
     Keeping.get(recorder.started);
     Recorder answered = run("true");
@@ -302,7 +307,7 @@ class NativeKeeperTest extends KeeperContract {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
     long soon = BootClock.system().millis() + 1500;
-    BodySpec spec = Keeping.shell("exec sleep 300", mark).leaseBootMillis(soon).build();
+    WorkloadSpec spec = Keeping.shell("exec sleep 300", mark).leaseBootMillis(soon).build();
     keeper.spawn(spec, recorder);
     Keeping.awaitAtLeast(mark, 1);
     SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
@@ -322,7 +327,7 @@ class NativeKeeperTest extends KeeperContract {
     Recorder other = run(Keeping.shell("exec sleep 300", otherMark).build());
     Keeping.get(other.started);
     Recorder leased = new Recorder();
-    KeeperBody body = keeper.spawn(Keeping.shell("exec sleep 300").build(), leased);
+    KeeperWorkload body = keeper.spawn(Keeping.shell("exec sleep 300").build(), leased);
     long warden =
         ProcessHandle.of(Keeping.get(leased.started)).orElseThrow().parent().orElseThrow().pid();
     long expiry = BootClock.system().millis() + 1500;
@@ -354,9 +359,9 @@ class NativeKeeperTest extends KeeperContract {
             .orElse(0);
     long open = descriptors();
     for (int i = 0; i < 1000; i++) {
-      Recorder recorder = run(BodySpec.of("/bin/echo", "line " + i).build());
+      Recorder recorder = run(WorkloadSpec.of("/bin/echo", "line " + i).build());
       assertThat(recorder.exit().value()).isZero();
-      assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("line " + i + "\n");
+      assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("line " + i + "\n");
     }
     assertThat(descriptors()).isEqualTo(open);
     assertThat(Keeping.children(keeperPid())).hasSize(wardens);

@@ -39,7 +39,7 @@ class OtherUserTest {
     }
   }
 
-  private Recorder run(BodySpec.Builder spec) {
+  private Recorder run(WorkloadSpec.Builder spec) {
     Recorder recorder = new Recorder();
     keeper.spawn(spec.as(ANN).directory(Path.of("/")).build(), recorder);
     return recorder;
@@ -48,7 +48,7 @@ class OtherUserTest {
   private String said(String script) {
     Recorder recorder = run(Keeping.shell(script));
     recorder.exit();
-    return recorder.text(BodyStream.STDOUT) + recorder.text(BodyStream.STDERR);
+    return recorder.text(WorkloadStream.STDOUT) + recorder.text(WorkloadStream.STDERR);
   }
 
   @Test
@@ -70,10 +70,10 @@ class OtherUserTest {
   void noVariableOfAJobSaysWhoItIs() {
     Map<String, String> variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
     variables.put("MOSEY_GROUPS", "0 4");
-    BodySpec.Builder spec = BodySpec.of("/bin/sh", "-c", "id -G; echo [$MOSEY_GROUPS]");
+    WorkloadSpec.Builder spec = WorkloadSpec.of("/bin/sh", "-c", "id -G; echo [$MOSEY_GROUPS]");
     Recorder recorder = run(spec.environment(variables));
     recorder.exit();
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("61235 61236\n[]\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("61235 61236\n[]\n");
   }
 
   @Test
@@ -92,7 +92,7 @@ class OtherUserTest {
     assertThat(said("echo out >/dev/stdout; echo err >/dev/stderr")).isEqualTo("out\nerr\n");
     Recorder recorder = run(Keeping.shell("tty; echo x >$(tty)").terminal(24, 80, false));
     assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.text(BodyStream.STDOUT)).endsWith("x\r\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).endsWith("x\r\n");
   }
 
   @Test
@@ -101,13 +101,13 @@ class OtherUserTest {
     Path file = Files.writeString(directory.resolve("file"), "of root");
     Recorder entering = new Recorder();
     keeper.spawn(Keeping.shell("true").as(ANN).directory(directory).build(), entering);
-    assertThat(Keeping.get(entering.refused).reason()).isEqualTo(BodyRefusal.Reason.DIRECTORY);
+    assertThat(Keeping.get(entering.refused).reason()).isEqualTo(StartFailure.Reason.DIRECTORY);
     Recorder reading = run(Keeping.shell("cat").stdinFile(file));
-    assertThat(Keeping.get(reading.refused).reason()).isEqualTo(BodyRefusal.Reason.INPUT);
+    assertThat(Keeping.get(reading.refused).reason()).isEqualTo(StartFailure.Reason.INPUT);
     Path out = Files.createFile(directory.resolve("out"));
     Map<String, String> variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
-    variables.put(BodySpec.STDOUT, out.toString());
-    run(BodySpec.of("echo", "x").environment(variables)).exit();
+    variables.put(WorkloadSpec.STDOUT, out.toString());
+    run(WorkloadSpec.of("echo", "x").environment(variables)).exit();
     assertThat(out).isEmptyFile();
   }
 
@@ -116,8 +116,8 @@ class OtherUserTest {
   void itEndsWithItsWarden() {
     String mark = Keeping.newMark();
     Recorder recorder = run(Keeping.shell("echo $PPID; exec sleep 300", mark));
-    Keeping.await("its warden", () -> recorder.text(BodyStream.STDOUT).endsWith("\n"));
-    long warden = Long.parseLong(recorder.text(BodyStream.STDOUT).strip());
+    Keeping.await("its warden", () -> recorder.text(WorkloadStream.STDOUT).endsWith("\n"));
+    long warden = Long.parseLong(recorder.text(WorkloadStream.STDOUT).strip());
     SystemCalls.kill(warden, SystemCalls.SIGKILL);
     Keeping.get(recorder.lost);
     assertThat(Keeping.alive(mark)).isEmpty();
@@ -155,19 +155,19 @@ class OtherUserTest {
     String script = "id -u; echo $OF_SESSION; ulimit -n; ls /proc/$$/fd; sleep 300 & exit 3";
     keeper.spawn(Keeping.shell(script).as(nobody).directory(Path.of("/")).build(), recorder);
     assertThat(recorder.exit().value()).isEqualTo(3);
-    assertThat(recorder.text(BodyStream.STDOUT)).isEqualTo("61234\nyes\n123\n0\n1\n2\n");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).isEqualTo("61234\nyes\n123\n0\n1\n2\n");
     assertThat(log).hasContent("open_session nobody 0\nclose_session nobody 0");
 
     Recorder missing = new Recorder();
-    keeper.spawn(BodySpec.of("no-such-program").as(nobody).build(), missing);
-    assertThat(Keeping.get(missing.refused).reason()).isEqualTo(BodyRefusal.Reason.NOT_FOUND);
+    keeper.spawn(WorkloadSpec.of("no-such-program").as(nobody).build(), missing);
+    assertThat(Keeping.get(missing.refused).reason()).isEqualTo(StartFailure.Reason.NOT_FOUND);
     Recorder killed = new Recorder();
     keeper.spawn(Keeping.shell("sleep 300").as(nobody).build(), killed).kill();
     assertThat(killed.exit().value()).isEqualTo(9);
     Files.writeString(modules.resolve("mosey"), "account required pam_deny.so\n");
     Recorder denied = new Recorder();
     keeper.spawn(Keeping.shell("true").as(nobody).build(), denied);
-    assertThat(Keeping.get(denied.refused).reason()).isEqualTo(BodyRefusal.Reason.USER);
+    assertThat(Keeping.get(denied.refused).reason()).isEqualTo(StartFailure.Reason.USER);
     assertThat(Keeping.get(denied.refused).text()).startsWith("PAM rejected the user's account: ");
   }
 
@@ -185,18 +185,18 @@ class OtherUserTest {
             + " os.tcsetpgrp(0,os.getpgid(os.getppid())); os.killpg; os.write(1,b'now');"
             + " time.sleep(1); os.tcsetpgrp(0,os.getpgrp()); os.write(1,b'end')";
     Recorder recorder = new Recorder();
-    KeeperBody body =
+    KeeperWorkload body =
         keeper.spawn(
-            BodySpec.of("python3", "-c", script)
+            WorkloadSpec.of("python3", "-c", script)
                 .environment(Keeping.environment(Keeping.newMark()))
                 .as(ANN)
                 .directory(Path.of("/"))
                 .terminal(24, 80, false)
                 .build(),
             recorder);
-    Keeping.await("its word", () -> recorder.text(BodyStream.STDOUT).contains("now"));
-    body.write(BodyStream.STDIN, new byte[] {3, 28, 26}); // Ctrl-C, Ctrl-\, Ctrl-Z
+    Keeping.await("its word", () -> recorder.text(WorkloadStream.STDOUT).contains("now"));
+    body.write(WorkloadStream.STDIN, new byte[] {3, 28, 26}); // Ctrl-C, Ctrl-\, Ctrl-Z
     assertThat(recorder.exit().value()).isZero();
-    assertThat(recorder.text(BodyStream.STDOUT)).contains("end");
+    assertThat(recorder.text(WorkloadStream.STDOUT)).contains("end");
   }
 }

@@ -65,10 +65,10 @@ class ShortLivedChainTest {
   void isCaughtByASweep() throws IOException {
     Path trace = directory.resolve("trace");
     Map<String, String> environment = chain(trace, LINKS);
-    environment.put(FenceSweep.VARIABLE, fence);
+    environment.put(OrphanSweep.VARIABLE, fence);
     start(environment);
     Keeping.await("the chain runs", () -> links(trace) > 20);
-    FenceSweep.Result swept = FenceSweep.sweep(fence);
+    OrphanSweep.Result swept = OrphanSweep.sweep(fence);
     assertThat(swept.left()).isEmpty();
     assertItHasStopped(trace);
   }
@@ -79,7 +79,7 @@ class ShortLivedChainTest {
     try (NativeKeeper keeper =
         Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), fence)) {
       Recorder recorder = new Recorder();
-      KeeperBody body = keeper.spawn(spec(trace), recorder);
+      KeeperWorkload body = keeper.spawn(spec(trace), recorder);
       Keeping.await("the chain runs", () -> links(trace) > 20);
       body.kill();
       recorder.exit();
@@ -103,9 +103,9 @@ class ShortLivedChainTest {
     }
   }
 
-  private static BodySpec spec(Path trace) {
+  private static WorkloadSpec spec(Path trace) {
     // The body itself stays, else the warden would end the chain with it at once.
-    return BodySpec.of("sh", "-c", "sh -c \"$NEXT\"; exec sleep 30")
+    return WorkloadSpec.of("sh", "-c", "sh -c \"$NEXT\"; exec sleep 30")
         .environment(chain(trace, LINKS))
         .build();
   }

@@ -3,12 +3,12 @@ package dev.mosey.node.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.cluster.WireCodec;
 import dev.mosey.node.load.LoadMonitor.Command;
 import dev.mosey.node.load.LoadMonitor.TunesAnswer;
 import dev.mosey.node.testcluster.VirtualTime;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;
@@ -67,8 +67,8 @@ class LoadMonitorTest {
     kit.shutdownTestKit();
   }
 
-  private KeptFigures kept() {
-    return new KeptFigures(directory, directory, "ada");
+  private LoadStateFiles kept() {
+    return new LoadStateFiles(directory, directory, "ada");
   }
 
   private ActorRef<Command> start() {
@@ -76,8 +76,8 @@ class LoadMonitorTest {
   }
 
   private ActorRef<Command> start(OptionalDouble speed) {
-    Post post =
-        new Post() {
+    Transport post =
+        new Transport() {
           @Override
           public HostId self() {
             return SELF;
@@ -433,11 +433,11 @@ class LoadMonitorTest {
     assertThat(kept().machineSpeed(() -> 1.25)).isEqualTo(1.25);
     Path other = directory.resolve("other");
     assertThat(other.toFile().mkdir()).isTrue();
-    KeptFigures second = new KeptFigures(other, directory, "ada");
+    LoadStateFiles second = new LoadStateFiles(other, directory, "ada");
     assertThat(second.speed()).hasValue(1.25);
     assertThat(second.machineSpeed(calibrations::incrementAndGet)).isEqualTo(1.25);
     assertThat(calibrations).as("the first has measured it").hasValue(0);
-    assertThat(new KeptFigures(other.resolve("new"), directory, "bob").speed()).isEmpty();
+    assertThat(new LoadStateFiles(other.resolve("new"), directory, "bob").speed()).isEmpty();
   }
 
   @Test

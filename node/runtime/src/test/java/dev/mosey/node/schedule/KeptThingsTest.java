@@ -3,8 +3,8 @@ package dev.mosey.node.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.load.GuestSamples;
-import dev.mosey.node.schedule.KeptMode.Switches;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.node.schedule.NodeModeFile.Switches;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.api.MoveView;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,11 +87,12 @@ class KeptThingsTest {
 
   @Test
   void switchesAreKept() throws IOException {
-    assertThat(new KeptMode(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
-    new KeptMode(directory).keep(new Switches(Mode.DRAINING, true, true));
-    assertThat(new KeptMode(directory).read()).isEqualTo(new Switches(Mode.DRAINING, true, true));
+    assertThat(new NodeModeFile(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
+    new NodeModeFile(directory).keep(new Switches(Mode.DRAINING, true, true));
+    assertThat(new NodeModeFile(directory).read())
+        .isEqualTo(new Switches(Mode.DRAINING, true, true));
     Files.writeString(directory.resolve("mode"), "damaged");
-    assertThat(new KeptMode(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
+    assertThat(new NodeModeFile(directory).read()).isEqualTo(new Switches(Mode.OPEN, false, false));
   }
 
   @Test

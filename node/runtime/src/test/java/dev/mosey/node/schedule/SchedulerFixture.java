@@ -3,18 +3,18 @@ package dev.mosey.node.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.mosey.node.cluster.Post;
+import dev.mosey.node.cluster.Transport;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.LoadSnapshot;
 import dev.mosey.node.schedule.Scheduler.Command;
 import dev.mosey.node.testcluster.VirtualTime;
 import dev.mosey.policy.balance.FreezeRules;
-import dev.mosey.policy.gossip.ClusterUse;
+import dev.mosey.policy.gossip.ClusterUsage;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.host.GuestsInput.Mode;
-import dev.mosey.policy.owner.GuestDoor;
-import dev.mosey.policy.partner.OwnersFirst;
+import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.owner.GuestAdmission;
+import dev.mosey.policy.partner.PreemptionPolicy;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -64,8 +64,8 @@ final class SchedulerFixture implements AutoCloseable {
   private final AtomicLong clock = new AtomicLong(1_000_000);
   private final Path directory;
   private final FreezeRules freeze;
-  private final GuestDoor.Rules door;
-  final Map<ProcessId, Fate> fates = new ConcurrentHashMap<>();
+  private final GuestAdmission.Rules door;
+  final Map<ProcessId, TaskOutcome> fates = new ConcurrentHashMap<>();
   final Map<NodeName, Resources> has = new ConcurrentHashMap<>();
   private final Map<NodeName, Integer> waiting = new ConcurrentHashMap<>();
   private int slots = 100;
@@ -81,10 +81,10 @@ final class SchedulerFixture implements AutoCloseable {
   }
 
   SchedulerFixture(Path directory, FreezeRules freeze) {
-    this(directory, freeze, GuestDoor.Rules.NONE);
+    this(directory, freeze, GuestAdmission.Rules.NONE);
   }
 
-  SchedulerFixture(Path directory, FreezeRules freeze, GuestDoor.Rules door) {
+  SchedulerFixture(Path directory, FreezeRules freeze, GuestAdmission.Rules door) {
     this.directory = directory;
     this.freeze = freeze;
     this.door = door;
@@ -109,7 +109,7 @@ final class SchedulerFixture implements AutoCloseable {
         1 << 20,
         100,
         freeze,
-        new OwnersFirst.Rules(500, 10_000, 60_000, 8),
+        new PreemptionPolicy.Rules(500, 10_000, 60_000, 8),
         door);
   }
 
@@ -120,8 +120,8 @@ final class SchedulerFixture implements AutoCloseable {
 
   /** It asks so many. */
   SchedulerFixture start(int enquiries) {
-    Post post =
-        new Post() {
+    Transport post =
+        new Transport() {
           @Override
           public HostId self() {
             return SELF;
@@ -135,12 +135,12 @@ final class SchedulerFixture implements AutoCloseable {
     scheduler =
         kit.spawn(
             Scheduler.create(
-                new SchedulerParts(
+                new SchedulerDependencies(
                     settings(enquiries),
                     post,
                     new MoveLedger(directory, 1 << 20, 100),
-                    new KeptMode(directory),
-                    new KeptCosts(directory),
+                    new NodeModeFile(directory),
+                    new MigrationCostFile(directory),
                     clock::get,
                     wall(),
                     new SplittableRandom(1),
@@ -177,7 +177,7 @@ final class SchedulerFixture implements AutoCloseable {
     others.add(new LoadSnapshot.Known(report(GAMMA, loads[2]).aged(ageMillis), 60_000));
     scheduler.tell(
         new Scheduler.LoadsChanged(
-            new LoadSnapshot(own, own, others, ClusterUse.NONE, clock.get())));
+            new LoadSnapshot(own, own, others, ClusterUsage.NONE, clock.get())));
   }
 
   /** So many tasks wait at a home, for a second, as loads say from now on. */

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.node.host.ProcessHost.MoveOutcome;
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
-import dev.mosey.policy.balance.MachineKind;
+import dev.mosey.policy.balance.MachineCompatibility;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.QueueHead;
@@ -79,9 +79,12 @@ class SchedulerLabelsTest {
 
   @Test
   void aLiveProgramIsNotSentWhereItCouldNotGoOn() {
-    bench.has.put(ALPHA, Resources.of(new MachineKind(7, "debian-glibc-2.36", "a", 0).published()));
-    bench.has.put(BETA, Resources.of(new MachineKind(7, "debian-glibc-2.41", "a", 0).published()));
-    bench.has.put(GAMMA, Resources.of(new MachineKind(7, "debian-glibc-2.36", "b", 0).published()));
+    bench.has.put(
+        ALPHA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "a", 0).published()));
+    bench.has.put(
+        BETA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.41", "a", 0).published()));
+    bench.has.put(
+        GAMMA, Resources.of(new MachineCompatibility(7, "debian-glibc-2.36", "b", 0).published()));
     bench.guests(
         GuestSamples.of(List.of(GuestSamples.guest(1, Phase.RUNNING, MoveMode.LIVE, 0)), 4));
     TestProbe<MoveOutcome> answer = bench.kit.createTestProbe();

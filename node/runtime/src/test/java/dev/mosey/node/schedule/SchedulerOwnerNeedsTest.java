@@ -9,8 +9,8 @@ import dev.mosey.node.host.ProcessHost.GuestView;
 import dev.mosey.node.host.ProcessHost.Phase;
 import dev.mosey.node.load.GuestSamples;
 import dev.mosey.policy.balance.FreezeRules;
-import dev.mosey.policy.host.GuestsInput.Mode;
-import dev.mosey.policy.owner.GuestDoor;
+import dev.mosey.policy.host.HostInput.Mode;
+import dev.mosey.policy.owner.GuestAdmission;
 import dev.mosey.policy.owner.GuestHours;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node whose owner comes and goes. */
 class SchedulerOwnerNeedsTest {
   private static final long MINUTE = 60_000;
-  private static final GuestDoor.Rules RULES =
-      new GuestDoor.Rules(15 * MINUTE, GuestHours.ALWAYS, 0, 10_000);
+  private static final GuestAdmission.Rules RULES =
+      new GuestAdmission.Rules(15 * MINUTE, GuestHours.ALWAYS, 0, 10_000);
 
   @TempDir Path directory;
   private SchedulerFixture bench;

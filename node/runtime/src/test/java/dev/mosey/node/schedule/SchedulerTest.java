@@ -15,7 +15,7 @@ import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.QueueHead;
-import dev.mosey.policy.host.GuestsInput.Mode;
+import dev.mosey.policy.host.HostInput.Mode;
 import dev.mosey.protocol.api.MoveView;
 import dev.mosey.protocol.api.WhyView;
 import dev.mosey.protocol.event.BooksEvent.Run;
@@ -260,7 +260,7 @@ class SchedulerTest {
       bench.pass(1_000);
     }
     assertThat(bench.read(view -> view.moves(null, 10)).getFirst().realisedGainSeconds()).isNull();
-    bench.fates.put(move.id(), new Fate(move.target(), bench.wallMillis()));
+    bench.fates.put(move.id(), new TaskOutcome(move.target(), bench.wallMillis()));
     for (int second = 0; second < 6; second++) {
       bench.loads(2, 1, 1);
       bench.pass(1_000);
@@ -285,7 +285,7 @@ class SchedulerTest {
       bench.pass(1_000);
       MoveOut move = bench.move();
       move.replyTo().tell(done(move));
-      bench.fates.put(move.id(), new Fate(move.target(), bench.wallMillis()));
+      bench.fates.put(move.id(), new TaskOutcome(move.target(), bench.wallMillis()));
     }
     bench.guests(GuestSamples.running(0, 0, LONG_AGO));
     for (int second = 0; second < 8; second++) {

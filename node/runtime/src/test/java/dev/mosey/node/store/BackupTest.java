@@ -90,7 +90,7 @@ class BackupTest {
       assertThat(store.directory().identity().restoredAt()).contains(NOW);
     }
     try (NodeStore store = open(data())) {
-      Identity identity = store.directory().identity();
+      DataDirectoryIdentity identity = store.directory().identity();
       assertThat(identity.restored()).as("still, after a crash before the new epoch").isTrue();
       assertThat(identity.storeId()).isEqualTo(storeId);
       // The lost directory may have been started many times after the backup.
@@ -165,8 +165,9 @@ class BackupTest {
       Fixtures.copy(data(), crashed);
       Fixtures.copy(backup(), crashed.resolve("incoming"));
       AtomicFile identity = new AtomicFile(backup().resolve("identity"));
-      Identity restored =
-          Identity.parse(identity.readText().orElseThrow(), "identity").restoredAt(NOW);
+      DataDirectoryIdentity restored =
+          DataDirectoryIdentity.parse(identity.readText().orElseThrow(), "identity")
+              .restoredAt(NOW);
       new AtomicFile(crashed.resolve("restore")).writeText(restored.toText());
       Path replaced = crashed.resolve("replaced-" + NOW.getEpochSecond());
       Files.createDirectories(replaced);

@@ -33,7 +33,7 @@ class BlobStoreTest {
         disk,
         directory.resolve("blobs"),
         new StoreSettings.Blobs(bytesMax),
-        SpaceWatch.unlimited());
+        DiskSpaceMonitor.unlimited());
   }
 
   private static byte[] bytes(String text) {

@@ -43,7 +43,7 @@ class CorruptionTest {
   }
 
   private static RocksStore open(Path path) {
-    return RocksStore.open(path, settings().books(), SpaceWatch.unlimited(), false);
+    return RocksStore.open(path, settings().books(), DiskSpaceMonitor.unlimited(), false);
   }
 
   private static Commit event(int number) {
@@ -98,7 +98,7 @@ class CorruptionTest {
       byte[] bad = good.clone();
       bad[at] ^= (byte) (1 << at % 8);
       Files.write(log, bad);
-      assertThat(catchThrowable(() -> LogCheck.check(log)))
+      assertThat(catchThrowable(() -> RocksLogCheck.check(log)))
           .as("byte %d", at)
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("corrupt record in " + log);
@@ -113,7 +113,7 @@ class CorruptionTest {
       byte[] bad = good.clone();
       bad[at] ^= (byte) (1 << at % 8);
       Files.write(manifest, bad);
-      assertThat(catchThrowable(() -> LogCheck.check(manifest))).as("byte %d", at).isNotNull();
+      assertThat(catchThrowable(() -> RocksLogCheck.check(manifest))).as("byte %d", at).isNotNull();
     }
   }
 
@@ -141,7 +141,7 @@ class CorruptionTest {
     int lastRecord = good.length - 120;
     for (int length = good.length - 1; length >= lastRecord; length -= 7) {
       Files.write(log, Arrays.copyOf(good, length));
-      assertThatCode(() -> LogCheck.check(log)).doesNotThrowAnyException();
+      assertThatCode(() -> RocksLogCheck.check(log)).doesNotThrowAnyException();
     }
     Files.write(log, Arrays.copyOf(good, good.length - 5));
     assertThat(recover(books)).hasSize(EVENTS - 1).startsWith(1L).doesNotContain((long) EVENTS);
@@ -156,7 +156,7 @@ class CorruptionTest {
         for (int beyond : new int[] {0, 5000}) {
           byte[] torn = Arrays.copyOf(Arrays.copyOf(good, from), good.length + beyond);
           Files.write(file, torn);
-          assertThat(LogCheck.check(file)).as("zeros from %d", from).isLessThan(good.length);
+          assertThat(RocksLogCheck.check(file)).as("zeros from %d", from).isLessThan(good.length);
         }
       }
       Files.write(file, good);

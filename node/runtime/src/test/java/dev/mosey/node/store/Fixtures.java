@@ -83,7 +83,7 @@ public final class Fixtures {
         SharedStore store =
             SharedStore.open(shared, settings, directory, files, Optional.empty(), random);
         PostgresStore books = store.openBooks(ALPHA, store.openPatience())) {
-      Conversion.setMark(books, Conversion.UNFINISHED);
+      StoreConversion.setMark(books, StoreConversion.UNFINISHED);
     }
   }
 

@@ -122,7 +122,7 @@ class FullDiskTest {
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
-      assertThat(store.directory().space().level()).isEqualTo(SpaceWatch.Level.CRITICAL);
+      assertThat(store.directory().space().level()).isEqualTo(DiskSpaceMonitor.Level.CRITICAL);
       assertThat(disk.resolve("data/ballast")).doesNotExist();
       assertThatThrownBy(() -> store.blobs().put(new byte[10]))
           .isInstanceOf(StoreException.class)

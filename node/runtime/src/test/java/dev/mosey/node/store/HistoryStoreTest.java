@@ -27,7 +27,7 @@ class HistoryStoreTest {
   void open() {
     store =
         RocksStore.open(
-            directory.resolve("books"), settings().books(), SpaceWatch.unlimited(), false);
+            directory.resolve("books"), settings().books(), DiskSpaceMonitor.unlimited(), false);
   }
 
   @AfterEach

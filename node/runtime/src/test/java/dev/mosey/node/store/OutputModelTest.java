@@ -115,7 +115,7 @@ class OutputModelTest {
         directory,
         settings("output { segment = 1024, stream-max = " + STREAM_MAX + ", compact-below = 0.9 }")
             .output(),
-        SpaceWatch.unlimited());
+        DiskSpaceMonitor.unlimited());
   }
 
   @Property(seed = "1", tries = 150)

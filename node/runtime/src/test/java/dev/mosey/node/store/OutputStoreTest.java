@@ -29,7 +29,7 @@ class OutputStoreTest {
 
   private SegmentOutputStore open(String... lines) {
     return SegmentOutputStore.open(
-        disk, directory.resolve("output"), settings(lines).output(), SpaceWatch.unlimited());
+        disk, directory.resolve("output"), settings(lines).output(), DiskSpaceMonitor.unlimited());
   }
 
   private static Answer append(OutputStore store, int incarnation, long offset, String text) {
@@ -242,7 +242,7 @@ class OutputStoreTest {
             Disk.real(),
             directory.resolve("output"),
             settings("output.segment = 4096").output(),
-            SpaceWatch.unlimited())) {
+            DiskSpaceMonitor.unlimited())) {
       AtomicReference<Throwable> failure = new AtomicReference<>();
       Thread worker =
           Thread.ofPlatform()

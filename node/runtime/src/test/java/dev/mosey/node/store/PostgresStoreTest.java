@@ -74,11 +74,11 @@ class PostgresStoreTest {
   }
 
   private PostgresStore open(SharedDatabase database, String holder, Duration patience) {
-    return openAs(database, new HomeRight.Opener(ALPHA, holder), patience);
+    return openAs(database, new WriterLease.Opener(ALPHA, holder), patience);
   }
 
   private PostgresStore openAs(
-      SharedDatabase database, HomeRight.Opener opener, Duration patience) {
+      SharedDatabase database, WriterLease.Opener opener, Duration patience) {
     PostgresStore store =
         PostgresStore.open(
             database, ALPHA, opener, settings().books(), patience, new Random(opened.size()));
@@ -373,8 +373,8 @@ class PostgresStoreTest {
     shared = server.freshSchema(Duration.ofSeconds(4));
     SharedDatabase database = database();
     NodeName beta = NodeName.of("beta");
-    PostgresStore deputy = openAs(database, new HomeRight.Opener(beta, "there", false, 0), LONG);
-    HomeRight.Opener another = new HomeRight.Opener(NodeName.of("gamma"), "yonder", false, 0);
+    PostgresStore deputy = openAs(database, new WriterLease.Opener(beta, "there", false, 0), LONG);
+    WriterLease.Opener another = new WriterLease.Opener(NodeName.of("gamma"), "yonder", false, 0);
     assertThatThrownBy(() -> openAs(database, another, Duration.ofMillis(1500)))
         .hasMessage("the job records of alpha are in use by node beta");
     deputy.commit(event(1)).join();
@@ -393,9 +393,9 @@ class PostgresStoreTest {
   @Test
   void sessionsGrowOverAllMachinesThatBearTheName() {
     SharedDatabase database = database();
-    PostgresStore first = openAs(database, new HomeRight.Opener(ALPHA, "here", true, 57), LONG);
+    PostgresStore first = openAs(database, new WriterLease.Opener(ALPHA, "here", true, 57), LONG);
     first.close();
-    PostgresStore second = openAs(database, new HomeRight.Opener(ALPHA, "there", true, 1), LONG);
+    PostgresStore second = openAs(database, new WriterLease.Opener(ALPHA, "there", true, 1), LONG);
     assertThat(second.session()).isGreaterThan(first.session());
     assertThat(first.session()).isGreaterThan(57);
     second.close();
@@ -536,7 +536,7 @@ class PostgresStoreTest {
         PostgresStore.open(
             database,
             NodeName.of("beta"),
-            new HomeRight.Opener(NodeName.of("beta"), "there"),
+            new WriterLease.Opener(NodeName.of("beta"), "there"),
             settings().books(),
             LONG,
             new Random(99));

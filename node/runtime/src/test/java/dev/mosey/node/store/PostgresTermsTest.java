@@ -170,7 +170,7 @@ class PostgresTermsTest {
             PostgresStore.open(
                 database,
                 ALPHA,
-                new HomeRight.Opener(ALPHA, "here"),
+                new WriterLease.Opener(ALPHA, "here"),
                 settings().books(),
                 LONG,
                 new Random(1))) {

@@ -26,7 +26,7 @@ class RocksStoreTest {
 
   private RocksStore open(String... lines) {
     return RocksStore.open(
-        directory.resolve("books"), settings(lines).books(), SpaceWatch.unlimited(), true);
+        directory.resolve("books"), settings(lines).books(), DiskSpaceMonitor.unlimited(), true);
   }
 
   private static Commit event(long number) {
@@ -158,7 +158,7 @@ class RocksStoreTest {
   void afterAFailedWriteNothingIsWrittenAndNothingIsRetried() {
     AtomicLong tries = new AtomicLong();
     var sink =
-        new GroupWriter.Sink() {
+        new GroupCommitWriter.Sink() {
           @Override
           public void admit(long bytes) {}
 
@@ -168,7 +168,7 @@ class RocksStoreTest {
             throw StoreException.full("disk", null);
           }
         };
-    try (GroupWriter writer = new GroupWriter("books", sink, settings().books())) {
+    try (GroupCommitWriter writer = new GroupCommitWriter("books", sink, settings().books())) {
       assertThatThrownBy(() -> writer.write(event(1)).join()).hasMessageContaining("disk full");
       assertThat(writer.broken())
           .succeedsWithin(Duration.ofSeconds(10))
@@ -186,7 +186,7 @@ class RocksStoreTest {
   void whatNobodyWaitsForIsSyncedWithWhatComesNext() {
     List<Integer> groups = new CopyOnWriteArrayList<>();
     var sink =
-        new GroupWriter.Sink() {
+        new GroupCommitWriter.Sink() {
           @Override
           public void admit(long bytes) {}
 
@@ -195,8 +195,8 @@ class RocksStoreTest {
             groups.add(group.size());
           }
         };
-    try (GroupWriter writer =
-        new GroupWriter("books", sink, settings("books.patience = 1s").books())) {
+    try (GroupCommitWriter writer =
+        new GroupCommitWriter("books", sink, settings("books.patience = 1s").books())) {
       CompletableFuture<Void> waits = writer.write(event(1).unhurried());
       writer.write(event(2)).join();
       waits.join();
@@ -210,8 +210,8 @@ class RocksStoreTest {
   @Test
   void aDiskFoundFullBeforeWritingIsRefusedAndLaterWritesGoOn() {
     AtomicBoolean full = new AtomicBoolean(true);
-    SpaceWatch space =
-        new SpaceWatch(
+    DiskSpaceMonitor space =
+        new DiskSpaceMonitor(
             () -> full.get() ? 0 : Long.MAX_VALUE,
             System::nanoTime,
             new Ballast(directory.resolve("ballast"), 0, new Random(1)),

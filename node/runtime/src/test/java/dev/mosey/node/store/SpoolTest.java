@@ -28,7 +28,7 @@ class SpoolTest {
   void open() {
     store =
         RocksStore.open(
-            directory.resolve("books"), settings().books(), SpaceWatch.unlimited(), false);
+            directory.resolve("books"), settings().books(), DiskSpaceMonitor.unlimited(), false);
   }
 
   @AfterEach

@@ -42,8 +42,8 @@ class AttachmentTest {
     return attachment.begin();
   }
 
-  private static Attachments next(List<LeftStreams> left) {
-    record All(List<LeftStreams> left) {}
+  private static Attachments next(List<StreamHandoverState> left) {
+    record All(List<StreamHandoverState> left) {}
     return new Attachments(
         StreamSettings.defaults().attached(),
         Json.parse(Json.bytes(new All(left)), All.class).left);

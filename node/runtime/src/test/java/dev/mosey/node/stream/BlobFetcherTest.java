@@ -94,7 +94,7 @@ class BlobFetcherTest {
   private BlobFetcher fetcherTo(InetSocketAddress address, Supplier<SSLContext> with) {
     return new BlobFetcher(
         node ->
-            node.equals(ALPHA) ? Optional.of(new StreamPlace(address, false)) : Optional.empty(),
+            node.equals(ALPHA) ? Optional.of(new StreamEndpoint(address, false)) : Optional.empty(),
         with,
         ours,
         SETTINGS);

@@ -12,7 +12,7 @@ import java.util.stream.LongStream;
  * @param workload by name
  * @param outcomes by policy, in the order of the seeds
  */
-public record Comparison(String workload, Map<String, List<Outcome>> outcomes) {
+public record Comparison(String workload, Map<String, List<SimulationResult>> outcomes) {
   /** What moves nothing, and what any balancer must not be worse than. */
   public static final List<String> BASELINES = List.of("static", "random", "round-robin");
 
@@ -24,7 +24,7 @@ public record Comparison(String workload, Map<String, List<Outcome>> outcomes) {
       int tasks,
       int seeds,
       Map<String, String> tunes) {
-    Map<String, List<Outcome>> outcomes = new LinkedHashMap<>();
+    Map<String, List<SimulationResult>> outcomes = new LinkedHashMap<>();
     for (String policy : policies) {
       outcomes.put(
           policy,
@@ -42,14 +42,14 @@ public record Comparison(String workload, Map<String, List<Outcome>> outcomes) {
 
   /** Mean slowdown of a policy. */
   public Estimate slowdown(String policy) {
-    return Estimate.of(outcomes.get(policy).stream().map(Outcome::meanSlowdown).toList());
+    return Estimate.of(outcomes.get(policy).stream().map(SimulationResult::meanSlowdown).toList());
   }
 
   /** By how much one policy's mean slowdown exceeds another's, seed by seed. */
   public Estimate excess(String policy, String other) {
     List<Double> differences = new ArrayList<>();
-    List<Outcome> ones = outcomes.get(policy);
-    List<Outcome> others = outcomes.get(other);
+    List<SimulationResult> ones = outcomes.get(policy);
+    List<SimulationResult> others = outcomes.get(other);
     for (int i = 0; i < ones.size(); i++) {
       differences.add(ones.get(i).meanSlowdown() - others.get(i).meanSlowdown());
     }

@@ -2,11 +2,11 @@ package dev.mosey.sim.cluster;
 
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.balance.BalanceInput;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.Candidate;
 import dev.mosey.policy.balance.MoveCosts;
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.balance.Situation;
 import dev.mosey.policy.balance.StaticPolicy;
 import dev.mosey.policy.gossip.GossipPolicy;
 import dev.mosey.policy.load.LoadTable;
@@ -51,10 +51,10 @@ final class LiveDriver implements Driver {
   private final long reportAgeMax;
   private final long residency;
   private SimulatedCluster world;
-  private Placer placer;
+  private SimulatedPlacement placer;
   private boolean calm;
   private boolean over;
-  private Brain[] brains;
+  private SimulatedNode[] brains;
   private List<NodeName> names;
   private int phases;
   private int windowSize;
@@ -89,15 +89,15 @@ final class LiveDriver implements Driver {
   @Override
   public void begin(SimulatedCluster begun) {
     world = begun;
-    placer = new Placer(world, random, this);
+    placer = new SimulatedPlacement(world, random, this);
     calm = world.scenario.outages().isEmpty() && world.scenario.network().partitions().isEmpty();
     int count = world.machines.length;
     windowSize = gossip.windowSize(count);
-    brains = new Brain[count];
+    brains = new SimulatedNode[count];
     names = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       names.add(NodeName.of(String.format("n%05d", i)));
-      brains[i] = new Brain(names.get(i), world.machines[i], settings.tableCapacity());
+      brains[i] = new SimulatedNode(names.get(i), world.machines[i], settings.tableCapacity());
     }
     phases = Math.min(PHASES_MAX, count);
     for (int phase = 0; phase < phases; phase++) {
@@ -111,7 +111,7 @@ final class LiveDriver implements Driver {
   /** A cluster that has been up for a while: everyone has heard of everyone. */
   private void know(int count) {
     List<LoadReport> first = new ArrayList<>();
-    for (Brain brain : brains) {
+    for (SimulatedNode brain : brains) {
       first.add(report(brain));
     }
     for (int i = 0; i < count; i++) {
@@ -153,13 +153,13 @@ final class LiveDriver implements Driver {
   @Override
   public void tick(int tick) {
     boolean odd = tick >= phases;
-    Brain first = brains[tick % phases];
+    SimulatedNode first = brains[tick % phases];
     if (odd && first.machine.up) {
       // How busy all are every node sees alike: one of them looks for all.
       policy = policy.seeing(states(first).values(), world.nowMillis());
     }
     for (int node = tick % phases; node < brains.length; node += phases) {
-      Brain brain = brains[node];
+      SimulatedNode brain = brains[node];
       if (!brain.machine.up) {
         continue;
       }
@@ -189,7 +189,7 @@ final class LiveDriver implements Driver {
     }
     boolean stays = policy instanceof StaticPolicy;
     double speed = brains[0].machine.spec.speed();
-    for (Brain brain : brains) {
+    for (SimulatedNode brain : brains) {
       if (!brain.waiting.isEmpty() || !stays && mayGain(brain.machine, speed)) {
         return false;
       }
@@ -203,7 +203,7 @@ final class LiveDriver implements Driver {
         || 2 * machine.memoryMb > machine.spec.memoryMb();
   }
 
-  LoadReport report(Brain brain) {
+  LoadReport report(SimulatedNode brain) {
     return brain.report(world.load(brain.machine), free(brain.machine));
   }
 
@@ -211,7 +211,7 @@ final class LiveDriver implements Driver {
     return policy;
   }
 
-  Brain brain(NodeName name) {
+  SimulatedNode brain(NodeName name) {
     return brains[number(name)];
   }
 
@@ -239,14 +239,14 @@ final class LiveDriver implements Driver {
     return cut < 0 || now - cut <= SUSPECT_MILLIS;
   }
 
-  private void tell(Brain brain) {
+  private void tell(SimulatedNode brain) {
     long now = world.nowMillis();
     int self = brain.machine.number;
     brain.table.merge(report(brain), now);
     List<NodeName> alive = new ArrayList<>();
     List<NodeName> suspects = new ArrayList<>();
     if (calm) {
-      alive = new AllBut(names, self);
+      alive = new PeerList(names, self);
     } else {
       for (int i = 0; i < brains.length; i++) {
         if (i != self) {
@@ -274,12 +274,12 @@ final class LiveDriver implements Driver {
   }
 
   /** What a home places by: all nodes that answer, as they export themselves. */
-  Map<NodeName, NodeState> states(Brain home) {
+  Map<NodeName, NodeState> states(SimulatedNode home) {
     return states(home, false, Long.MAX_VALUE);
   }
 
   /** All nodes that answer, with what is on its way there, this one first. */
-  private Map<NodeName, NodeState> states(Brain brain, boolean believed, long ageMax) {
+  private Map<NodeName, NodeState> states(SimulatedNode brain, boolean believed, long ageMax) {
     long now = world.nowMillis();
     int self = brain.machine.number;
     Map<NodeName, NodeState> states = HashMap.newHashMap(Math.min(brain.table.size(), 1_024));
@@ -297,12 +297,12 @@ final class LiveDriver implements Driver {
   }
 
   /** This node as others see it, or with the load that it uses about itself. */
-  private NodeState self(Brain brain, boolean believed) {
+  private NodeState self(SimulatedNode brain, boolean believed) {
     NodeState own = NodeState.of(report(brain), Long.MAX_VALUE / 2);
     return believed ? own.withLoad(brain.own(world.load(brain.machine))) : own;
   }
 
-  private void decide(Brain brain) {
+  private void decide(SimulatedNode brain) {
     if (brain.machine.running() == 0) {
       return;
     }
@@ -319,8 +319,8 @@ final class LiveDriver implements Driver {
     }
     Map<NodeName, NodeState> states = states(brain, true, 2 * reportAgeMax);
     NodeState own = states.remove(brain.name);
-    Situation situation =
-        new Situation(
+    BalanceInput situation =
+        new BalanceInput(
             own,
             List.copyOf(states.values()),
             candidates,
@@ -334,7 +334,7 @@ final class LiveDriver implements Driver {
     }
   }
 
-  private void depart(Brain brain, Departure departure, long now) {
+  private void depart(SimulatedNode brain, Departure departure, long now) {
     int task = (int) departure.id().job() - 1;
     int to = number(departure.target());
     long age = brain.table.get(departure.target(), now).ageMillis();
@@ -350,7 +350,7 @@ final class LiveDriver implements Driver {
     }
   }
 
-  private Candidate candidate(Brain brain, int task) {
+  private Candidate candidate(SimulatedNode brain, int task) {
     long bytes = (long) world.tasks.memoryMb(task) << 20;
     return new Candidate(
         new ProcessId(brains[world.tasks.home(task)].name, task + 1, ProcessId.SINGLE),
@@ -370,12 +370,12 @@ final class LiveDriver implements Driver {
   Resources request(int task) {
     return requests.computeIfAbsent(
         world.tasks.memoryMb(task),
-        memoryMb -> Brain.request(memoryMb, world.scenario.memoryTold()));
+        memoryMb -> SimulatedNode.request(memoryMb, world.scenario.memoryTold()));
   }
 
   @Override
   public void arrived(int task) {
-    Brain home = brains[world.tasks.home(task)];
+    SimulatedNode home = brains[world.tasks.home(task)];
     home.waiting.add(task);
     if (home.machine.up && home.waiting.size() == 1) {
       placer.place(home);
@@ -398,7 +398,7 @@ final class LiveDriver implements Driver {
 
   @Override
   public void turned(Machine machine) {
-    Brain brain = brains[machine.number];
+    SimulatedNode brain = brains[machine.number];
     brain.forget();
     brain.leaving = 0;
   }

@@ -1,6 +1,6 @@
 package dev.mosey.sim.cluster;
 
-import dev.mosey.sim.cli.FigureTable;
+import dev.mosey.sim.cli.TextTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,7 @@ public final class OpportunityPaper {
   }
 
   /** What came of one strategy in one scenario. */
-  static Outcome run(String strategy, long seed) {
+  static SimulationResult run(String strategy, long seed) {
     Scenario scenario = scenario(seed);
     for (PublishedDriver.Kind kind : PublishedDriver.Kind.values()) {
       if (kind.word().equals(strategy)) {
@@ -101,9 +101,9 @@ public final class OpportunityPaper {
   }
 
   /** As a table: means with the published figures beside them, and over the scenarios of all. */
-  public static FigureTable table(Map<String, List<Double>> slowdowns) {
-    FigureTable table =
-        new FigureTable("strategy", "scenarios", "slowdown", "95%", "on shared", "published");
+  public static TextTable table(Map<String, List<Double>> slowdowns) {
+    TextTable table =
+        new TextTable("strategy", "scenarios", "slowdown", "95%", "on shared", "published");
     int shared = slowdowns.values().stream().mapToInt(List::size).min().orElse(0);
     slowdowns.forEach(
         (strategy, values) -> {

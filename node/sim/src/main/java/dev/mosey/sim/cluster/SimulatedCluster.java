@@ -25,8 +25,8 @@ final class SimulatedCluster {
   final Scenario scenario;
   final Tasks tasks;
   final Machine[] machines;
-  final Watch watch;
-  final Recorder recorder;
+  final InvariantChecker watch;
+  final ResultRecorder recorder;
   private final ModelFault fault;
   private final Driver driver;
   private final EventQueue queue = new EventQueue();
@@ -36,7 +36,7 @@ final class SimulatedCluster {
   private final int[] incarnations;
   private final double[] remaining;
   private final long[] residentSince;
-  private final Trail trail;
+  private final MigrationTracker trail;
   private long nowMicros;
   private int next;
   private int done;
@@ -49,9 +49,9 @@ final class SimulatedCluster {
     this.driver = driver;
     this.fault = fault;
     int count = tasks.size();
-    this.watch = new Watch(count, thoroughEvery);
-    this.recorder = new Recorder(count, scenario.machines().size());
-    this.trail = new Trail(count);
+    this.watch = new InvariantChecker(count, thoroughEvery);
+    this.recorder = new ResultRecorder(count, scenario.machines().size());
+    this.trail = new MigrationTracker(count);
     this.places = new int[count];
     this.at = new int[count];
     this.target = new int[count];

@@ -32,7 +32,7 @@ public final class Simulation {
    * @param outcome figures
    * @param picture loads over time
    */
-  public record Result(Outcome outcome, LoadPicture picture) {}
+  public record Result(SimulationResult outcome, LoadHeatmap picture) {}
 
   /** Runs a scenario under a policy named in {@link #POLICIES}, with tunes over their defaults. */
   public static Result run(
@@ -71,7 +71,7 @@ public final class Simulation {
       int thoroughEvery) {
     SimulatedCluster world = new SimulatedCluster(scenario, driver, fault, thoroughEvery);
     world.run();
-    Outcome outcome = world.recorder.outcome(scenario.name(), name, seed);
+    SimulationResult outcome = world.recorder.outcome(scenario.name(), name, seed);
     String title = scenario.name() + ", " + name + ", seed " + seed;
     return new Result(outcome, world.recorder.picture(title));
   }

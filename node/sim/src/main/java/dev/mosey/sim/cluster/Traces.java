@@ -39,7 +39,7 @@ public final class Traces {
    * @throws UsageException when it cannot be read, with the number of the line
    */
   public static Trace read(Path file, int nodes) {
-    Recording recording = new Recording();
+    TraceBuilder recording = new TraceBuilder();
     try (BufferedReader reader = Files.newBufferedReader(file)) {
       recording.read(reader);
     } catch (IOException | IllegalArgumentException wrong) {

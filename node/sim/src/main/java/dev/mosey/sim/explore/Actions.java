@@ -6,7 +6,7 @@ import dev.mosey.policy.home.HostLink;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
@@ -56,7 +56,7 @@ final class Actions {
   }
 
   private void messages() {
-    for (InFlight each : world.net) {
+    for (InFlightMessage each : world.net) {
       actions.add(
           new Action(
               () -> column(each.to()) + "receives " + describe(each),
@@ -89,17 +89,16 @@ final class Actions {
     }
   }
 
-  static void deliver(ExploredState w, InFlight each) {
+  static void deliver(ExploredState w, InFlightMessage each) {
     switch (each.message()) {
       case Report report -> w.changeHome().take(w, List.of(new BooksCommand.HostReport(report)));
-      case Orders m -> w.changeHost(each.to()).take(new GuestsInput.OrdersIn(m), w);
-      case Offer m ->
-          w.changeHost(each.to()).take(new GuestsInput.OfferIn(each.from(), m, null), w);
-      case OfferAnswer m -> w.changeHost(each.to()).take(new GuestsInput.OfferAnswerIn(m), w);
+      case Orders m -> w.changeHost(each.to()).take(new HostInput.OrdersIn(m), w);
+      case Offer m -> w.changeHost(each.to()).take(new HostInput.OfferIn(each.from(), m, null), w);
+      case OfferAnswer m -> w.changeHost(each.to()).take(new HostInput.OfferAnswerIn(m), w);
       case TakeImage m ->
-          w.changeHost(each.to()).take(new GuestsInput.TakeImageIn(each.from(), m), w);
-      case ImageTaken m -> w.changeHost(each.to()).take(new GuestsInput.ImageTakenIn(m), w);
-      case OfferWithdrawn m -> w.changeHost(each.to()).take(new GuestsInput.OfferWithdrawnIn(m), w);
+          w.changeHost(each.to()).take(new HostInput.TakeImageIn(each.from(), m), w);
+      case ImageTaken m -> w.changeHost(each.to()).take(new HostInput.ImageTakenIn(m), w);
+      case OfferWithdrawn m -> w.changeHost(each.to()).take(new HostInput.OfferWithdrawnIn(m), w);
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
@@ -123,12 +122,11 @@ final class Actions {
                 () -> column(name) + "is told to migrate " + guest.id() + " to " + target,
                 w -> {
                   w.movesLeft--;
-                  w.changeHost(name)
-                      .take(new GuestsInput.MoveOut(guest.id(), target, "hand", 0), w);
+                  w.changeHost(name).take(new HostInput.MoveOut(guest.id(), target, "hand", 0), w);
                 }));
       }
     }
-    for (ModelBody body : host.bodies) {
+    for (ModelWorkload body : host.bodies) {
       if (body.dying()) {
         add(
             column(name),
@@ -143,13 +141,13 @@ final class Actions {
     }
   }
 
-  private static void dies(ExploredState w, NodeName name, ModelBody body) {
+  private static void dies(ExploredState w, NodeName name, ModelWorkload body) {
     w.changeHost(name).isDead(body, w.nowAt(name));
   }
 
   /** All that is being killed there is gone. */
   static void allDie(ExploredState w, NodeName name) {
-    for (ModelBody body : List.copyOf(w.host(name).bodies)) {
+    for (ModelWorkload body : List.copyOf(w.host(name).bodies)) {
       if (body.dying()) {
         dies(w, name, body);
       }
@@ -162,14 +160,14 @@ final class Actions {
   }
 
   static void report(ExploredState w, NodeName name) {
-    w.changeHost(name).take(new GuestsInput.ReportDue(w.home.name), w);
+    w.changeHost(name).take(new HostInput.ReportDue(w.home.name), w);
   }
 
   static void tick(ExploredState w, NodeName name) {
-    w.changeHost(name).take(new GuestsInput.Tick(), w);
+    w.changeHost(name).take(new HostInput.Tick(), w);
   }
 
-  private static Action exit(NodeName name, ModelBody body, int code) {
+  private static Action exit(NodeName name, ModelWorkload body, int code) {
     return new Action(
         () -> column(name) + body.id() + "/" + body.incarnation() + " exits with " + code,
         w -> {
@@ -195,7 +193,7 @@ final class Actions {
       return false;
     }
     Report last = null;
-    for (InFlight each : world.net) {
+    for (InFlightMessage each : world.net) {
       if (each.from().equals(host.name) && each.message() instanceof Report report) {
         last = report;
       }
@@ -300,7 +298,7 @@ final class Actions {
               "freezes " + guest.id() + " because of high load",
               w -> {
                 w.freezesLeft--;
-                w.changeHost(host.name).take(new GuestsInput.Freeze(guest.id(), FrozenBy.LOAD), w);
+                w.changeHost(host.name).take(new HostInput.Freeze(guest.id(), FrozenBy.LOAD), w);
               });
         }
       }
@@ -395,8 +393,7 @@ final class Actions {
           "is asked to restart",
           w -> {
             w.handOversLeft--;
-            w.changeHost(name)
-                .take(new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART), w);
+            w.changeHost(name).take(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART), w);
           });
     }
     if (host.mayHandOver()) {
@@ -422,7 +419,7 @@ final class Actions {
     return "%-6s".formatted(name);
   }
 
-  private static String describe(InFlight each) {
+  private static String describe(InFlightMessage each) {
     return "from " + each.from() + ": " + TraceText.of(each.message());
   }
 }

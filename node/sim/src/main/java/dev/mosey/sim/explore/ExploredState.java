@@ -2,13 +2,13 @@ package dev.mosey.sim.explore;
 
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksLimits;
+import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.HostLink;
-import dev.mosey.policy.home.HostTrust;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.GuestsSettings;
 import dev.mosey.policy.host.HostMachine;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -61,7 +61,7 @@ final class ExploredState implements ModelEnvironment {
         0,
         new BooksLimits.Backup(10, 10),
         new BooksLimits.Retry(0, 0, 0),
-        new HostTrust.Rules(0, 0, 0, 0, 0),
+        new HostCircuitBreaker.Rules(0, 0, 0, 0, 0),
         BooksLimits.StartNow.NOBODY,
         BooksLimits.USUAL.shareHalfLifeMillis(),
         BooksLimits.USUAL.users());
@@ -71,7 +71,7 @@ final class ExploredState implements ModelEnvironment {
   HomeNode home;
   HostNode a;
   HostNode b;
-  List<InFlight> net;
+  List<InFlightMessage> net;
   int time;
   int placingsLeft;
   int movesLeft;
@@ -155,7 +155,7 @@ final class ExploredState implements ModelEnvironment {
   }
 
   @Override
-  public Rules rules() {
+  public SafetyRules rules() {
     return profile.rules;
   }
 
@@ -233,7 +233,7 @@ final class ExploredState implements ModelEnvironment {
   }
 
   @Override
-  public Now nowAt(NodeName node) {
+  public ClockReading nowAt(NodeName node) {
     boolean atHome = home == null || node.equals(home.name);
     // A home that shares its node with a host shares its clock.
     long step = atHome && !profile.homeIsHost ? HOME_STEP : HOST_STEP;
@@ -241,7 +241,7 @@ final class ExploredState implements ModelEnvironment {
       step = HOME_STEP;
     }
     long boot = BEGIN + time * step;
-    return new Now(boot, boot);
+    return new ClockReading(boot, boot);
   }
 
   /** Whether this node has the image now. */
@@ -257,13 +257,13 @@ final class ExploredState implements ModelEnvironment {
   /** Puts a message under way; where there are too many of its kind the oldest is lost. */
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
-    List<InFlight> changed = new ArrayList<>(net);
-    InFlight added = new InFlight(from, to, message);
+    List<InFlightMessage> changed = new ArrayList<>(net);
+    InFlightMessage added = new InFlightMessage(from, to, message);
     changed.remove(added);
     changed.add(added);
     int same = 0;
-    InFlight oldest = null;
-    for (InFlight each : changed) {
+    InFlightMessage oldest = null;
+    for (InFlightMessage each : changed) {
       if (each.from().equals(from)
           && each.to().equals(to)
           && each.message().getClass() == message.getClass()) {
@@ -280,7 +280,7 @@ final class ExploredState implements ModelEnvironment {
   /** Drops what would change nothing any more whenever it arrived. */
   void dropDead() {
     boolean any = false;
-    for (InFlight each : net) {
+    for (InFlightMessage each : net) {
       any |= isDead(each);
     }
     if (any) {
@@ -288,7 +288,7 @@ final class ExploredState implements ModelEnvironment {
     }
   }
 
-  private boolean isDead(InFlight each) {
+  private boolean isDead(InFlightMessage each) {
     if (each.message() instanceof Orders orders) {
       HostNode host = host(each.to());
       if (!orders.to().equals(host.id())) {
@@ -329,8 +329,8 @@ final class ExploredState implements ModelEnvironment {
     return false;
   }
 
-  void consume(InFlight message) {
-    List<InFlight> changed = new ArrayList<>(net);
+  void consume(InFlightMessage message) {
+    List<InFlightMessage> changed = new ArrayList<>(net);
     changed.remove(message);
     net = changed;
   }

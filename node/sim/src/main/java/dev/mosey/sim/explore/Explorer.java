@@ -104,7 +104,7 @@ public final class Explorer {
         }
         longest = Math.max(longest, way.size());
         FairSchedule.check(world);
-      } catch (BrokenPromise fault) {
+      } catch (InvariantViolation fault) {
         List<String> trace = new ArrayList<>();
         way.forEach(action -> trace.add(action.what().get()));
         String what = fault.getMessage() + " (seed " + (seed + walk) + ")";
@@ -126,7 +126,7 @@ public final class Explorer {
         livenessChecks++;
         try {
           FairSchedule.check(node.world);
-        } catch (BrokenPromise fault) {
+        } catch (InvariantViolation fault) {
           return result(false, fault, way(node.number));
         }
       }
@@ -137,7 +137,7 @@ public final class Explorer {
         try {
           after = actions.get(i).apply(node.world);
           Invariants.check(after);
-        } catch (BrokenPromise fault) {
+        } catch (InvariantViolation fault) {
           List<String> trace = way(node.number);
           trace.add(actions.get(i).what().get());
           return result(false, fault, trace);
@@ -153,7 +153,7 @@ public final class Explorer {
     return result(true, null, List.of());
   }
 
-  private Result result(boolean complete, BrokenPromise fault, List<String> trace) {
+  private Result result(boolean complete, InvariantViolation fault, List<String> trace) {
     return new Result(
         states,
         transitions,
@@ -165,7 +165,7 @@ public final class Explorer {
   }
 
   private boolean remember(ExploredState world, int parent, int way) {
-    if (!seen.add(Canon.of(world))) {
+    if (!seen.add(StateFingerprint.of(world))) {
       return false;
     }
     if (states == parents.length) {

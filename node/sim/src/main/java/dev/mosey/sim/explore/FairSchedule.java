@@ -3,7 +3,7 @@ package dev.mosey.sim.explore;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
@@ -48,7 +48,7 @@ final class FairSchedule {
       }
       round(round);
     }
-    throw new BrokenPromise(
+    throw new InvariantViolation(
         "within " + ROUNDS_MAX + " rounds after the last fault, a task " + failure);
   }
 
@@ -84,7 +84,7 @@ final class FairSchedule {
     if (late && !world.host(name).guests.isReadyToHandOver()) {
       world
           .changeHost(name)
-          .take(new GuestsInput.LeaveAll(InterruptionReasons.DAEMON_RESTART), world);
+          .take(new HostInput.LeaveAll(InterruptionReasons.DAEMON_RESTART), world);
     }
     if (world.host(name).mayHandOver()) {
       Actions.handOver(world, name);
@@ -93,7 +93,7 @@ final class FairSchedule {
 
   private void deliver() {
     for (int i = 0; i < 100 && !world.net.isEmpty(); i++) {
-      InFlight next = world.net.get(0);
+      InFlightMessage next = world.net.get(0);
       world.consume(next);
       Actions.deliver(world, next);
     }
@@ -109,7 +109,7 @@ final class FairSchedule {
       if (element == null || !element.isPlaced() || element.cancelled()) {
         return false;
       }
-      ModelBody body =
+      ModelWorkload body =
           world
               .host(element.host().node())
               .body(world.process(job.number()), element.incarnation());
@@ -151,7 +151,7 @@ final class FairSchedule {
   private void endAll() {
     for (HostNode each : world.hosts()) {
       HostNode host = world.changeHost(each.name);
-      for (ModelBody body : List.copyOf(host.bodies)) {
+      for (ModelWorkload body : List.copyOf(host.bodies)) {
         if (!body.dying()) {
           host.exits(body, 0, world.nowAt(host.name));
         }

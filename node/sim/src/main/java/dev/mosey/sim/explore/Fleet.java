@@ -3,16 +3,16 @@ package dev.mosey.sim.explore;
 import dev.mosey.policy.home.Assignment;
 import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.BooksLimits;
-import dev.mosey.policy.home.HostTrust;
+import dev.mosey.policy.home.HostCircuitBreaker;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsInput;
 import dev.mosey.policy.host.GuestsSettings;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.policy.lease.LeaseRules;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.event.BooksEvent.Run;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -69,12 +69,12 @@ public final class Fleet implements ModelEnvironment {
 
   private record Event(long at, long number, Runnable what) {}
 
-  final FleetShape shape;
+  final FleetConfig shape;
   final SplittableRandom random;
   final List<FleetNode> nodes = new ArrayList<>();
   final Map<NodeName, FleetNode> byName = new LinkedHashMap<>();
   final FleetNetwork network;
-  private final FleetCheck check = new FleetCheck(this);
+  private final FleetInvariants check = new FleetInvariants(this);
   private final PriorityQueue<Event> queue =
       new PriorityQueue<>(
           (a, b) -> a.at != b.at ? Long.compare(a.at, b.at) : Long.compare(a.number, b.number));
@@ -84,7 +84,7 @@ public final class Fleet implements ModelEnvironment {
   private long events;
   private int submitted;
 
-  private Fleet(FleetShape shape, long seed) {
+  private Fleet(FleetConfig shape, long seed) {
     this.shape = shape;
     random = new SplittableRandom(seed);
     network = new FleetNetwork(random.split());
@@ -93,12 +93,12 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  public static Result run(FleetShape shape, long seed) {
+  public static Result run(FleetConfig shape, long seed) {
     Fleet fleet = new Fleet(shape, seed);
     String fault = null;
     try {
       fleet.live();
-    } catch (BrokenPromise broken) {
+    } catch (InvariantViolation broken) {
       fault = broken.getMessage();
     }
     int ended = 0;
@@ -155,7 +155,8 @@ public final class Fleet implements ModelEnvironment {
     long patience = time + FAIR_MILLIS;
     while (!isOver()) {
       if (time > patience) {
-        throw new BrokenPromise("tasks did not finish after the last fault: " + check.unended());
+        throw new InvariantViolation(
+            "tasks did not finish after the last fault: " + check.unended());
       }
       runUntil(time + 1_000);
     }
@@ -209,7 +210,7 @@ public final class Fleet implements ModelEnvironment {
   }
 
   private void tickHost(FleetNode node) {
-    take(node, new GuestsInput.Tick());
+    take(node, new HostInput.Tick());
     handOverIfReady(node);
   }
 
@@ -244,7 +245,7 @@ public final class Fleet implements ModelEnvironment {
   }
 
   /** A host takes an input, if its daemon can. */
-  void take(FleetNode node, GuestsInput input) {
+  void take(FleetNode node, HostInput input) {
     if (node.acts()) {
       node.host.take(input, this);
       touched(node);
@@ -254,7 +255,7 @@ public final class Fleet implements ModelEnvironment {
   /** After anything that may have changed a node's bodies. */
   void touched(FleetNode node) {
     long deadline = Long.MAX_VALUE;
-    for (ModelBody body : node.host.bodies) {
+    for (ModelWorkload body : node.host.bodies) {
       FleetNode.Started started = new FleetNode.Started(body.id(), body.incarnation());
       if (body.dying()) {
         if (node.killed.add(started)) {
@@ -288,7 +289,7 @@ public final class Fleet implements ModelEnvironment {
   }
 
   private void isDead(FleetNode node, FleetNode.Started started) {
-    ModelBody body = node.host.body(started.id(), started.incarnation());
+    ModelWorkload body = node.host.body(started.id(), started.incarnation());
     if (body != null) {
       node.host.isDead(body, nowAt(node.name));
       touched(node);
@@ -302,7 +303,7 @@ public final class Fleet implements ModelEnvironment {
   }
 
   private void ends(FleetNode node, FleetNode.Started started) {
-    ModelBody body = node.host.body(started.id(), started.incarnation());
+    ModelWorkload body = node.host.body(started.id(), started.incarnation());
     if (body == null || body.dying()) {
       return;
     }
@@ -376,13 +377,13 @@ public final class Fleet implements ModelEnvironment {
 
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
-    InFlight sent = new InFlight(from, to, message);
+    InFlightMessage sent = new InFlightMessage(from, to, message);
     for (long delay : network.delays(from, to)) {
       after(delay, () -> arrives(sent));
     }
   }
 
-  private void arrives(InFlight sent) {
+  private void arrives(InFlightMessage sent) {
     FleetNode node = byName.get(sent.to());
     if (node.down) {
       return;
@@ -398,12 +399,12 @@ public final class Fleet implements ModelEnvironment {
           order(node, new BooksCommand.HostReport(report));
         }
       }
-      case Orders m -> take(node, new GuestsInput.OrdersIn(m));
-      case Offer m -> take(node, new GuestsInput.OfferIn(sent.from(), m, null));
-      case OfferAnswer m -> take(node, new GuestsInput.OfferAnswerIn(m));
-      case TakeImage m -> take(node, new GuestsInput.TakeImageIn(sent.from(), m));
-      case ImageTaken m -> take(node, new GuestsInput.ImageTakenIn(m));
-      case OfferWithdrawn m -> take(node, new GuestsInput.OfferWithdrawnIn(m));
+      case Orders m -> take(node, new HostInput.OrdersIn(m));
+      case Offer m -> take(node, new HostInput.OfferIn(sent.from(), m, null));
+      case OfferAnswer m -> take(node, new HostInput.OfferAnswerIn(m));
+      case TakeImage m -> take(node, new HostInput.TakeImageIn(sent.from(), m));
+      case ImageTaken m -> take(node, new HostInput.ImageTakenIn(m));
+      case OfferWithdrawn m -> take(node, new HostInput.OfferWithdrawnIn(m));
       case Object other -> throw new IllegalStateException("unexpected message: " + other);
     }
   }
@@ -420,7 +421,7 @@ public final class Fleet implements ModelEnvironment {
   // ---- Ground ----
 
   @Override
-  public Now nowAt(NodeName node) {
+  public ClockReading nowAt(NodeName node) {
     return byName.get(node).nowAt(time);
   }
 
@@ -462,14 +463,14 @@ public final class Fleet implements ModelEnvironment {
         0,
         BooksLimits.USUAL.backup(),
         new BooksLimits.Retry(1_000, 10_000, 2_000),
-        new HostTrust.Rules(0, 0, 0, 0, 0),
+        new HostCircuitBreaker.Rules(0, 0, 0, 0, 0),
         BooksLimits.StartNow.NOBODY,
         BooksLimits.USUAL.shareHalfLifeMillis(),
         BooksLimits.USUAL.users());
   }
 
   @Override
-  public Rules rules() {
+  public SafetyRules rules() {
     return shape.rules();
   }
 

@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.reason.InterruptionReasons;
 import dev.mosey.protocol.id.NodeName;
 import java.util.HashSet;
@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 
 /** Lets faults befall a {@link Fleet}, and ends them. */
 final class FleetFaults {
-  private static final Upheaval[] ALL = Upheaval.values();
+  private static final FaultKind[] ALL = FaultKind.values();
   private static final long LONGEST = 40_000;
 
   /** How long a daemon that is to hand over waits for what is not ready. */
@@ -27,7 +27,7 @@ final class FleetFaults {
   void strike() {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));
-    Upheaval what = ALL[random.nextInt(ALL.length)];
+    FaultKind what = ALL[random.nextInt(ALL.length)];
     if (node.down || node.frozen) {
       return;
     }
@@ -149,12 +149,12 @@ final class FleetFaults {
   }
 
   private void handOver(FleetNode node) {
-    fleet.take(node, new GuestsInput.HandOver(InterruptionReasons.DAEMON_RESTART));
+    fleet.take(node, new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     fleet.after(
         HAND_OVER_MILLIS,
         () -> {
           if (node.acts() && node.host.guests.handsOver() && !node.host.mayHandOver()) {
-            fleet.take(node, new GuestsInput.LeaveAll(InterruptionReasons.DAEMON_RESTART));
+            fleet.take(node, new HostInput.LeaveAll(InterruptionReasons.DAEMON_RESTART));
           }
           fleet.handOverIfReady(node);
         });

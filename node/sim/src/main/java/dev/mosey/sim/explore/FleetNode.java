@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.ArrayDeque;
@@ -35,7 +35,7 @@ final class FleetNode {
   boolean frozen;
 
   /** What a stopped daemon finds when it goes on. */
-  final Deque<InFlight> waiting = new ArrayDeque<>();
+  final Deque<InFlightMessage> waiting = new ArrayDeque<>();
 
   /** Whose ends have been drawn. */
   final Set<Started> begun = new HashSet<>();
@@ -58,8 +58,8 @@ final class FleetNode {
     return !down && !frozen;
   }
 
-  Now nowAt(long trueMillis) {
-    return new Now(trueMillis, (long) ((trueMillis - bootedAt) * rate));
+  ClockReading nowAt(long trueMillis) {
+    return new ClockReading(trueMillis, (long) ((trueMillis - bootedAt) * rate));
   }
 
   /** The first millisecond of true time at which its boot-time clock shows this or more. */

@@ -4,7 +4,7 @@ import dev.mosey.policy.home.BooksCommand;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.job.JobSpec;
@@ -47,8 +47,8 @@ final class FleetUsers {
       fleet.take(
           node,
           freezes
-              ? new GuestsInput.Freeze(guest.id(), FrozenBy.LOAD)
-              : new GuestsInput.MoveOut(guest.id(), target, "hand", 0));
+              ? new HostInput.Freeze(guest.id(), FrozenBy.LOAD)
+              : new HostInput.MoveOut(guest.id(), target, "hand", 0));
       return;
     }
     FleetNode home = fleet.nodes.get(random.nextInt(fleet.shape.homes()));

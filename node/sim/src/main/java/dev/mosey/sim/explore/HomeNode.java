@@ -1,12 +1,12 @@
 package dev.mosey.sim.explore;
 
+import dev.mosey.policy.home.BatchResult;
 import dev.mosey.policy.home.Books;
 import dev.mosey.policy.home.BooksCommand;
-import dev.mosey.policy.home.Effect;
+import dev.mosey.policy.home.HomeEffect;
 import dev.mosey.policy.home.HomeMachine;
 import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
-import dev.mosey.policy.home.Turn;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.lease.LeaseRules;
 import dev.mosey.protocol.event.BooksEvent;
@@ -41,7 +41,7 @@ final class HomeNode {
   private boolean stalls;
 
   /** What it has decided, and its disk has not taken yet; else null. */
-  private Turn unwritten;
+  private BatchResult unwritten;
 
   /** Orders are numbered as they leave: leases may go on before an older turn is written. */
   private long ordersSent;
@@ -78,7 +78,7 @@ final class HomeNode {
     }
     Map<Long, Known> before = new HashMap<>();
     books().jobs().forEach(job -> before.put(job.number(), known(job)));
-    Turn turn = machine.turn(batch, ground.nowAt(name));
+    BatchResult turn = machine.turn(batch, ground.nowAt(name));
     turn.events().forEach(event -> check(before, event));
     if (stalls && !turn.events().isEmpty()) {
       unwritten = turn;
@@ -90,32 +90,32 @@ final class HomeNode {
   /** While it writes it only lets leases go on; all else is asked for again. */
   private void renew(BooksCommand command, ModelEnvironment ground) {
     if (command instanceof BooksCommand.HostReport(var report)) {
-      for (Effect effect : machine.renew(report, ground.nowAt(name))) {
-        if (effect instanceof Effect.SendOrders(var to, var orders)) {
+      for (HomeEffect effect : machine.renew(report, ground.nowAt(name))) {
+        if (effect instanceof HomeEffect.SendOrders(var to, var orders)) {
           send(to, orders, ground);
         }
       }
     }
   }
 
-  private void written(Turn turn, ModelEnvironment ground) {
+  private void written(BatchResult turn, ModelEnvironment ground) {
     journal(turn);
     List<BooksCommand> commands = new ArrayList<>();
-    for (Effect effect : turn.effects()) {
+    for (HomeEffect effect : turn.effects()) {
       switch (effect) {
-        case Effect.SendOrders(var to, var orders) -> send(to, orders, ground);
-        case Effect.FetchImage fetch -> commands.add(fetched(fetch, ground));
-        case Effect.CheckImage(var process, var image) -> {
+        case HomeEffect.SendOrders(var to, var orders) -> send(to, orders, ground);
+        case HomeEffect.FetchImage fetch -> commands.add(fetched(fetch, ground));
+        case HomeEffect.CheckImage(var process, var image) -> {
           if (!images.contains(image.blob().sha256())) {
             commands.add(new BooksCommand.ImageDamaged(process, image.blob(), "damaged"));
           }
         }
-        case Effect.CheckInputs check -> {}
-        case Effect.Deliver(var process, var incarnation, var spec, var files) ->
+        case HomeEffect.CheckInputs check -> {}
+        case HomeEffect.Deliver(var process, var incarnation, var spec, var files) ->
             commands.add(new BooksCommand.Delivered(process, incarnation, null, true));
-        case Effect.TrustChanged changed -> {}
-        case Effect.AskDependency ask -> {}
-        case Effect.QueueChanged changed -> {}
+        case HomeEffect.TrustChanged changed -> {}
+        case HomeEffect.AskDependency ask -> {}
+        case HomeEffect.QueueChanged changed -> {}
       }
     }
     if (!commands.isEmpty()) {
@@ -123,7 +123,7 @@ final class HomeNode {
     }
   }
 
-  private void journal(Turn turn) {
+  private void journal(BatchResult turn) {
     for (BooksEvent event : turn.events()) {
       journal = new Entry(event, journal);
     }
@@ -147,14 +147,14 @@ final class HomeNode {
   }
 
   /** What it has decided and not written; null unless it waits for its disk. */
-  Turn unwritten() {
+  BatchResult unwritten() {
     return unwritten;
   }
 
   /** Its disk takes again what it is given, and has taken what waited. */
   void goesOn(ModelEnvironment ground) {
     stalls = false;
-    Turn turn = unwritten;
+    BatchResult turn = unwritten;
     unwritten = null;
     if (turn != null) {
       written(turn, ground);
@@ -168,7 +168,7 @@ final class HomeNode {
     restart(ground, by);
   }
 
-  private BooksCommand fetched(Effect.FetchImage fetch, ModelEnvironment ground) {
+  private BooksCommand fetched(HomeEffect.FetchImage fetch, ModelEnvironment ground) {
     Image image = fetch.image();
     String blob = image.blob().sha256();
     if (!images.contains(blob) && !ground.has(image.at(), blob)) {
@@ -185,7 +185,7 @@ final class HomeNode {
   void restart(ModelEnvironment ground, HostId by) {
     Books replayed = replay(ground);
     if (machine != null && unwritten == null && !replayed.equals(books())) {
-      throw new BrokenPromise(
+      throw new InvariantViolation(
           "the job records replayed from the journal differ from those before the restart");
     }
     open(replayed, false, ground, by);
@@ -278,29 +278,29 @@ final class HomeNode {
     switch (event) {
       case BooksEvent.Submitted e -> {
         if (lost.containsKey(e.job())) {
-          throw new BrokenPromise("a job number was issued twice");
+          throw new InvariantViolation("a job number was issued twice");
         }
       }
       case BooksEvent.Placed e -> {
         Known known = before.get(e.job());
         if (known.cancelled || known.ended) {
-          throw new BrokenPromise("a cancelled or finished task was placed again");
+          throw new InvariantViolation("a cancelled or finished task was placed again");
         }
         if (known.frozen) {
-          throw new BrokenPromise("a frozen task was placed before it was resumed");
+          throw new InvariantViolation("a frozen task was placed before it was resumed");
         }
         if (known.host != null) {
-          throw new BrokenPromise("a task that already has a host was placed again");
+          throw new InvariantViolation("a task that already has a host was placed again");
         }
         before.put(e.job(), given(known, e.incarnation(), e.host()));
       }
       case BooksEvent.Moved e -> {
         Known known = before.get(e.job());
         if (known.cancelled || known.ended) {
-          throw new BrokenPromise("a cancelled or finished task was migrated");
+          throw new InvariantViolation("a cancelled or finished task was migrated");
         }
         if (!e.from().equals(known.host)) {
-          throw new BrokenPromise("a task was migrated from a node that was not its host");
+          throw new InvariantViolation("a task was migrated from a node that was not its host");
         }
         before.put(e.job(), given(known, e.incarnation(), e.to()));
       }
@@ -318,10 +318,10 @@ final class HomeNode {
       case BooksEvent.Ended e -> {
         Known known = before.get(e.job());
         if (known.ended) {
-          throw new BrokenPromise("a task finished twice");
+          throw new InvariantViolation("a task finished twice");
         }
         if (known.cancelled && e.outcome() != Outcome.CANCELLED) {
-          throw new BrokenPromise("a cancelled task finished as " + e.outcome());
+          throw new InvariantViolation("a cancelled task finished as " + e.outcome());
         }
         before.put(e.job(), new Known(known.incarnation, null, known.cancelled, true, false));
       }
@@ -337,7 +337,7 @@ final class HomeNode {
 
   private static Known given(Known known, int incarnation, HostId host) {
     if (incarnation <= known.incarnation) {
-      throw new BrokenPromise("an attempt number was issued twice");
+      throw new InvariantViolation("an attempt number was issued twice");
     }
     return new Known(incarnation, host, known.cancelled, known.ended, known.frozen);
   }
@@ -349,7 +349,7 @@ final class HomeNode {
     boolean waitedFor =
         element != null && element.isPlaced() && element.incarnation() == guest.incarnation();
     if (waitedFor && !isOfLostBooks(job.number(), guest.incarnation())) {
-      throw new BrokenPromise(
+      throw new InvariantViolation(
           "a host discarded an exit status that the home node had not recorded");
     }
   }

@@ -2,10 +2,10 @@ package dev.mosey.sim.explore;
 
 import dev.mosey.policy.host.Capacity;
 import dev.mosey.policy.host.Guest;
-import dev.mosey.policy.host.GuestsEffect;
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostEffect;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.policy.host.HostMachine;
-import dev.mosey.policy.lease.Now;
+import dev.mosey.policy.lease.ClockReading;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
@@ -31,15 +31,15 @@ import java.util.TreeSet;
 final class HostNode {
   final NodeName name;
   HostMachine guests;
-  final List<ModelBody> bodies = new ArrayList<>();
+  final List<ModelWorkload> bodies = new ArrayList<>();
 
   /** What runs on at machines that are cut off, and whose name this one has now. */
-  final List<ModelBody> cutOff = new ArrayList<>();
+  final List<ModelWorkload> cutOff = new ArrayList<>();
 
   int machine = 1;
   final TreeMap<ProcessId, TreeMap<Integer, Guest>> spool = new TreeMap<>();
   final TreeSet<String> images = new TreeSet<>();
-  final List<GuestsInput> inbox = new ArrayList<>();
+  final List<HostInput> inbox = new ArrayList<>();
   final TreeMap<NodeName, BooksId> books = new TreeMap<>();
 
   HostNode(NodeName name, HostMachine guests) {
@@ -63,13 +63,13 @@ final class HostNode {
     return guests.self();
   }
 
-  static GuestsInput room(int slots) {
-    return new GuestsInput.CapacityChanged(
-        new Capacity(Resources.of(slots, 0), slots), GuestsInput.Mode.OPEN);
+  static HostInput room(int slots) {
+    return new HostInput.CapacityChanged(
+        new Capacity(Resources.of(slots, 0), slots), HostInput.Mode.OPEN);
   }
 
-  ModelBody body(ProcessId id, int incarnation) {
-    for (ModelBody body : bodies) {
+  ModelWorkload body(ProcessId id, int incarnation) {
+    for (ModelWorkload body : bodies) {
       if (body.id().equals(id) && body.incarnation() == incarnation) {
         return body;
       }
@@ -77,7 +77,7 @@ final class HostNode {
     return null;
   }
 
-  private void replace(ModelBody old, ModelBody changed) {
+  private void replace(ModelWorkload old, ModelWorkload changed) {
     bodies.remove(old);
     if (changed != null) {
       bodies.add(changed);
@@ -89,14 +89,14 @@ final class HostNode {
    * once more; the daemon hears of it when it comes to it.
    */
   void timePasses(ModelEnvironment ground) {
-    Now now = ground.nowAt(name);
+    ClockReading now = ground.nowAt(name);
     cutOff.removeIf(body -> body.deadline() <= now.bootMillis());
-    for (ModelBody body : List.copyOf(bodies)) {
+    for (ModelWorkload body : List.copyOf(bodies)) {
       boolean over = body.deadline() <= now.bootMillis();
       if (over && body.dying()) {
         isDead(body, now);
       } else if (over) {
-        GuestsInput told = end(body, 9, ground, now);
+        HostInput told = end(body, 9, ground, now);
         if (told != null) {
           inbox.add(told);
         }
@@ -105,13 +105,13 @@ final class HostNode {
   }
 
   /** What was being killed is gone. */
-  void isDead(ModelBody body, Now now) {
+  void isDead(ModelWorkload body, ClockReading now) {
     replace(body, null);
     inbox.add(ended(body, 9, now));
   }
 
-  static GuestsInput ended(ModelBody body, int signal, Now now) {
-    return new GuestsInput.BodyEnded(
+  static HostInput ended(ModelWorkload body, int signal, ClockReading now) {
+    return new HostInput.BodyEnded(
         body.id(),
         body.incarnation(),
         Exit.signal(signal),
@@ -121,10 +121,10 @@ final class HostNode {
   }
 
   /** The body ends by itself. */
-  void exits(ModelBody body, int code, Now now) {
+  void exits(ModelWorkload body, int code, ClockReading now) {
     replace(body, null);
     inbox.add(
-        new GuestsInput.BodyEnded(
+        new HostInput.BodyEnded(
             body.id(),
             body.incarnation(),
             Exit.code(code),
@@ -180,14 +180,14 @@ final class HostNode {
   }
 
   /** The daemon takes an input; what bodies answer at once it takes as well. */
-  void take(GuestsInput first, ModelEnvironment ground) {
-    List<GuestsInput> inputs = new ArrayList<>(List.of(first));
-    Now now = ground.nowAt(name);
+  void take(HostInput first, ModelEnvironment ground) {
+    List<HostInput> inputs = new ArrayList<>(List.of(first));
+    ClockReading now = ground.nowAt(name);
     while (!inputs.isEmpty()) {
-      for (GuestsEffect effect : guests.handle(inputs.remove(0), now)) {
-        GuestsInput answer = execute(effect, ground, now);
-        if (answer instanceof GuestsInput.BodyPaused e && e.image() != null) {
-          inputs.add(new GuestsInput.BodyPacked(e.id(), e.incarnation(), e.image()));
+      for (HostEffect effect : guests.handle(inputs.remove(0), now)) {
+        HostInput answer = execute(effect, ground, now);
+        if (answer instanceof HostInput.BodyPaused e && e.image() != null) {
+          inputs.add(new HostInput.BodyPacked(e.id(), e.incarnation(), e.image()));
         }
         if (answer != null) {
           inputs.add(answer);
@@ -196,68 +196,68 @@ final class HostNode {
     }
   }
 
-  private GuestsInput execute(GuestsEffect effect, ModelEnvironment ground, Now now) {
+  private HostInput execute(HostEffect effect, ModelEnvironment ground, ClockReading now) {
     switch (effect) {
-      case GuestsEffect.Send(var to, var message) ->
+      case HostEffect.Send(var to, var message) ->
           ground.send(
               name,
               to,
               message instanceof Report report ? report.from("machine " + machine) : message);
-      case GuestsEffect.StartBody e -> {
+      case HostEffect.StartBody e -> {
         // A keeper starts nothing whose lease is over.
         if (e.deadlineBootMillis() > now.bootMillis()) {
           boolean beginsAgain = e.spec().move() != MoveMode.LIVE;
           bodies.add(
-              new ModelBody(
+              new ModelWorkload(
                   e.id(), e.incarnation(), e.deadlineBootMillis(), beginsAgain, false, false));
-          return new GuestsInput.BodyStarted(e.id(), e.incarnation(), now.epochMillis());
+          return new HostInput.BodyStarted(e.id(), e.incarnation(), now.epochMillis());
         }
       }
-      case GuestsEffect.PauseBody e -> {
-        ModelBody body = body(e.id(), e.incarnation());
+      case HostEffect.PauseBody e -> {
+        ModelWorkload body = body(e.id(), e.incarnation());
         if (body != null) {
           replace(body, body.pause(true));
           return packed(e, now);
         }
       }
-      case GuestsEffect.ResumeBody e -> {
-        ModelBody body = body(e.id(), e.incarnation());
+      case HostEffect.ResumeBody e -> {
+        ModelWorkload body = body(e.id(), e.incarnation());
         if (body != null) {
           replace(body, body.pause(false));
         }
       }
-      case GuestsEffect.StopBody e -> {
+      case HostEffect.StopBody e -> {
         return end(body(e.id(), e.incarnation()), 15, ground, now);
       }
-      case GuestsEffect.KillBody e -> {
+      case HostEffect.KillBody e -> {
         return end(body(e.id(), e.incarnation()), 9, ground, now);
       }
-      case GuestsEffect.SetLease e -> {
-        ModelBody body = body(e.id(), e.incarnation());
+      case HostEffect.SetLease e -> {
+        ModelWorkload body = body(e.id(), e.incarnation());
         if (body != null) {
           replace(body, body.until(e.deadlineBootMillis()));
         }
       }
-      case GuestsEffect.FetchImage e -> {
+      case HostEffect.FetchImage e -> {
         return fetch(e, ground);
       }
-      case GuestsEffect.SpoolPut(var guest) ->
+      case HostEffect.SpoolPut(var guest) ->
           spool.computeIfAbsent(guest.id(), i -> new TreeMap<>()).put(guest.incarnation(), guest);
-      case GuestsEffect.SpoolDrop e -> drop(e, ground);
-      case GuestsEffect.RememberBooks e -> books.put(e.books().home(), e.books());
-      case GuestsEffect.ReportSoon e -> {}
-      case GuestsEffect.SignalBody e -> {}
-      case GuestsEffect.RestBody e -> {}
+      case HostEffect.SpoolDrop e -> drop(e, ground);
+      case HostEffect.RememberBooks e -> books.put(e.books().home(), e.books());
+      case HostEffect.ReportSoon e -> {}
+      case HostEffect.SignalBody e -> {}
+      case HostEffect.RestBody e -> {}
       // The offer goes without it: what is carried ahead changes nothing but the time that it
       // takes.
-      case GuestsEffect.SaveBody e -> {}
-      case GuestsEffect.MoveOver e -> {}
-      case GuestsEffect.GuestsChanged() -> {}
+      case HostEffect.SaveBody e -> {}
+      case HostEffect.MoveOver e -> {}
+      case HostEffect.GuestsChanged() -> {}
     }
     return null;
   }
 
-  private GuestsInput packed(GuestsEffect.PauseBody e, Now now) {
+  private HostInput packed(HostEffect.PauseBody e, ClockReading now) {
     Guest guest = null;
     for (Guest each : guests.all()) {
       if (each.id().equals(e.id()) && each.incarnation() == e.incarnation()) {
@@ -270,12 +270,12 @@ final class HostNode {
       image = new Image(new Blob(blob, 1), "model/1", name, 0, 0, guest.lastMove());
       images.add(blob);
     }
-    return new GuestsInput.BodyPaused(
+    return new HostInput.BodyPaused(
         e.id(), e.incarnation(), image, OutputEnds.NONE, now.epochMillis());
   }
 
   /** Null when it takes a while, or when nothing of it is there. */
-  private GuestsInput end(ModelBody body, int signal, ModelEnvironment ground, Now now) {
+  private HostInput end(ModelWorkload body, int signal, ModelEnvironment ground, ClockReading now) {
     if (body == null) {
       return null;
     }
@@ -287,19 +287,19 @@ final class HostNode {
     return ended(body, signal, now);
   }
 
-  private GuestsInput fetch(GuestsEffect.FetchImage e, ModelEnvironment ground) {
+  private HostInput fetch(HostEffect.FetchImage e, ModelEnvironment ground) {
     String blob = e.image().blob().sha256();
     if (!images.contains(blob) && !ground.has(e.from(), blob)) {
-      return new GuestsInput.ImageFetchFailed(
+      return new HostInput.ImageFetchFailed(
           e.id(), e.incarnation(), RefusalCode.NO_IMAGE, "not there any more");
     }
     images.add(blob);
     Image here =
         new Image(e.image().blob(), e.image().format(), name, 0, 0, e.image().takenAtMillis());
-    return new GuestsInput.ImageFetched(e.id(), e.incarnation(), here);
+    return new HostInput.ImageFetched(e.id(), e.incarnation(), here);
   }
 
-  private void drop(GuestsEffect.SpoolDrop e, ModelEnvironment ground) {
+  private void drop(HostEffect.SpoolDrop e, ModelEnvironment ground) {
     Map<Integer, Guest> byIncarnation = spool.get(e.id());
     Guest guest = byIncarnation == null ? null : byIncarnation.remove(e.incarnation());
     if (byIncarnation != null && byIncarnation.isEmpty()) {

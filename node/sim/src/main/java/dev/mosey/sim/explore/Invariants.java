@@ -12,13 +12,13 @@ final class Invariants {
     for (Job job : world.home.books().jobs()) {
       int running = 0;
       for (HostNode host : world.hosts()) {
-        for (ModelBody body : host.bodies) {
+        for (ModelWorkload body : host.bodies) {
           if (body.id().job() == job.number() && body.counts()) {
             running++;
             owns(job, host, body, host.guests.continues());
           }
         }
-        for (ModelBody body : host.cutOff) {
+        for (ModelWorkload body : host.cutOff) {
           if (body.id().job() == job.number() && body.counts()) {
             running++;
             owns(job, host, body, 0);
@@ -27,16 +27,17 @@ final class Invariants {
         guests(job, host);
       }
       if (running > 1) {
-        throw new BrokenPromise("two attempts of " + world.process(job.number()) + " are running");
+        throw new InvariantViolation(
+            "two attempts of " + world.process(job.number()) + " are running");
       }
     }
     if (world.home.books().jobs().size() != world.profile.processes) {
-      throw new BrokenPromise("an acknowledged job was lost");
+      throw new InvariantViolation("an acknowledged job was lost");
     }
   }
 
   /** What runs is what the books say: exactly one side owns a process. */
-  private static void owns(Job job, HostNode host, ModelBody body, long since) {
+  private static void owns(Job job, HostNode host, ModelWorkload body, long since) {
     TaskState element = job.element(0);
     boolean owned =
         element != null
@@ -45,7 +46,7 @@ final class Invariants {
             && element.host().session() >= since
             && element.incarnation() == body.incarnation();
     if (!owned) {
-      throw new BrokenPromise(
+      throw new InvariantViolation(
           body.id()
               + "/"
               + body.incarnation()
@@ -65,11 +66,12 @@ final class Invariants {
         element != null ? element.incarnation() : job.isEnded() ? job.ending(0).incarnation() : 0;
     for (Guest guest : host.guests.all()) {
       if (guest.id().job() == job.number() && guest.incarnation() > given) {
-        throw new BrokenPromise(host.id() + " has an attempt that the home node never issued");
+        throw new InvariantViolation(host.id() + " has an attempt that the home node never issued");
       }
-      ModelBody body = host.body(guest.id(), guest.incarnation());
+      ModelWorkload body = host.body(guest.id(), guest.incarnation());
       if (guest.phase() == Guest.Phase.FROZEN && body != null && !body.paused()) {
-        throw new BrokenPromise(guest.id() + " is frozen on " + host.id() + " but still running");
+        throw new InvariantViolation(
+            guest.id() + " is frozen on " + host.id() + " but still running");
       }
     }
   }

@@ -2,14 +2,14 @@ package dev.mosey.sim.explore;
 
 import dev.mosey.policy.home.BooksLimits;
 import dev.mosey.policy.host.GuestsSettings;
-import dev.mosey.policy.lease.Now;
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.ClockReading;
+import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WireMessage;
 
 /** What the model's homes and hosts stand on: clocks, a network and each other's disks. */
 interface ModelEnvironment {
-  Now nowAt(NodeName node);
+  ClockReading nowAt(NodeName node);
 
   /** Puts a message under way, which need not arrive, nor only once. */
   void send(NodeName from, NodeName to, WireMessage message);
@@ -24,7 +24,7 @@ interface ModelEnvironment {
 
   BooksLimits limits();
 
-  Rules rules();
+  SafetyRules rules();
 
   /** Slots of each host. */
   int slots();

@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import java.util.function.Consumer;
 
 /**
@@ -72,7 +72,7 @@ public final class Profile implements Cloneable {
   int inFlight = 1;
 
   /** Which are in force. */
-  Rules rules = Rules.SAFE;
+  SafetyRules rules = SafetyRules.SAFE;
 
   /** Where it gives up. */
   int statesMax;
@@ -100,7 +100,7 @@ public final class Profile implements Cloneable {
   }
 
   /** The same under other rules. */
-  public Profile under(Rules other) {
+  public Profile under(SafetyRules other) {
     return with(name, copy -> copy.rules = other);
   }
 

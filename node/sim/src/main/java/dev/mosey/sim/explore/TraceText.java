@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-import dev.mosey.policy.host.GuestsInput;
+import dev.mosey.policy.host.HostInput;
 import dev.mosey.protocol.wire.ImageTaken;
 import dev.mosey.protocol.wire.Offer;
 import dev.mosey.protocol.wire.OfferAnswer;
@@ -48,8 +48,8 @@ final class TraceText {
     };
   }
 
-  static String of(GuestsInput input) {
-    return input instanceof GuestsInput.BodyEnded e
+  static String of(HostInput input) {
+    return input instanceof HostInput.BodyEnded e
         ? e.id() + "/" + e.incarnation() + " exited with " + e.exit().shellStatus()
         : input.getClass().getSimpleName();
   }

@@ -1,7 +1,7 @@
 package dev.mosey.sim.gossip;
 
 import dev.mosey.policy.gossip.GossipFormulas;
-import dev.mosey.sim.cli.FigureTable;
+import dev.mosey.sim.cli.TextTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,9 +29,9 @@ public final class GossipPaper {
   }
 
   /** As a table. */
-  public static FigureTable table(List<GossipTrial.Line> lines) {
-    FigureTable table =
-        new FigureTable(
+  public static TextTable table(List<GossipTrial.Line> lines) {
+    TextTable table =
+        new TextTable(
             "nodes",
             "window",
             "average",

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mosey.policy.balance.BalanceDecision;
 import dev.mosey.policy.balance.BalanceDecision.Departure;
+import dev.mosey.policy.balance.BalanceInput;
 import dev.mosey.policy.balance.BalancePolicy;
 import dev.mosey.policy.balance.Candidate;
-import dev.mosey.policy.balance.Market;
 import dev.mosey.policy.balance.NodeState;
-import dev.mosey.policy.balance.Situation;
+import dev.mosey.policy.balance.PricingContext;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.job.Resources;
 import java.util.ArrayList;
@@ -32,11 +32,11 @@ class InvariantsTest {
   void holdAfterEveryEventUnderEveryPolicy(String workload) {
     for (String policy : Simulation.POLICIES) {
       Scenario scenario = Workloads.of(workload, 10, 120, 7);
-      Outcome outcome = Simulation.run(scenario, policy, Map.of(), 7).outcome();
+      SimulationResult outcome = Simulation.run(scenario, policy, Map.of(), 7).outcome();
       assertThat(outcome.tasks()).isEqualTo(120);
       double fastest = scenario.machines().stream().mapToDouble(MachineSpec::speed).max().orElse(1);
       assertThat(outcome.medianSlowdown()).isGreaterThanOrEqualTo(1 / fastest - 1e-3);
-      Outcome again =
+      SimulationResult again =
           Simulation.run(Workloads.of(workload, 10, 120, 7), policy, Map.of(), 7).outcome();
       assertThat(again).as("one seed, one history").isEqualTo(outcome);
     }
@@ -76,12 +76,12 @@ class InvariantsTest {
   private record Restless(Predicate<NodeState> chooses, long residentMillis)
       implements BalancePolicy {
     @Override
-    public double price(NodeState node, Resources request, Market market) {
+    public double price(NodeState node, Resources request, PricingContext market) {
       return 1;
     }
 
     @Override
-    public BalanceDecision decide(Situation situation, RandomGenerator random) {
+    public BalanceDecision decide(BalanceInput situation, RandomGenerator random) {
       List<NodeState> peers = situation.peers().stream().filter(chooses).toList();
       List<Departure> departures = new ArrayList<>();
       for (Candidate one : situation.candidates()) {

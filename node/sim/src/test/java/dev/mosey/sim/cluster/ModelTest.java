@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ModelTest {
   private static final double EXACT = 1e-3;
 
-  private static Outcome alone(MachineSpec machine, double thrashing, Tasks tasks) {
+  private static SimulationResult alone(MachineSpec machine, double thrashing, Tasks tasks) {
     Scenario scenario =
         new Scenario("small", List.of(machine), tasks, false, thrashing, Network.LOCAL, List.of());
     return Simulation.run(scenario, "oracle", Map.of(), 1).outcome();
@@ -23,7 +23,7 @@ class ModelTest {
     tasks.add(0, 10, 0, 0);
     tasks.add(0, 10, 0, 0);
     tasks.add(0, 30, 0, 0);
-    Outcome outcome = alone(new MachineSpec(2, 1, 1_000, 10), 10, tasks);
+    SimulationResult outcome = alone(new MachineSpec(2, 1, 1_000, 10), 10, tasks);
     // 2/3 each until 15 s, when the third has had 10 of 30; then it has a core of its own.
     assertThat(outcome.makespanSeconds()).isCloseTo(35, within(EXACT));
     assertThat(outcome.medianSlowdown()).isCloseTo(1.5, within(EXACT));
@@ -33,7 +33,7 @@ class ModelTest {
   void aMachineOfDoubleSpeedNeedsHalfTheTime() {
     Tasks tasks = new Tasks();
     tasks.add(5, 10, 0, 0);
-    Outcome outcome = alone(new MachineSpec(1, 2, 1_000, 10), 10, tasks);
+    SimulationResult outcome = alone(new MachineSpec(1, 2, 1_000, 10), 10, tasks);
     assertThat(outcome.makespanSeconds()).isCloseTo(10, within(EXACT));
     assertThat(outcome.meanSlowdown()).isCloseTo(0.5, within(EXACT));
   }
@@ -43,17 +43,17 @@ class ModelTest {
     Tasks tasks = new Tasks();
     tasks.add(0, 10, 600, 0);
     tasks.add(10, 10, 600, 0);
-    Outcome fits = alone(new MachineSpec(2, 1, 1_200, 10), 10, tasks);
+    SimulationResult fits = alone(new MachineSpec(2, 1, 1_200, 10), 10, tasks);
     assertThat(fits.makespanSeconds()).isCloseTo(20, within(EXACT));
     Tasks together = new Tasks();
     together.add(0, 10, 601, 0);
     together.add(0, 10, 601, 0);
-    Outcome thrashes = alone(new MachineSpec(2, 1, 1_200, 10), 10, together);
+    SimulationResult thrashes = alone(new MachineSpec(2, 1, 1_200, 10), 10, together);
     assertThat(thrashes.makespanSeconds()).isCloseTo(100, within(EXACT));
   }
 
   /** One task of 20 s on the first of two machines, which is away from 5 s to 100 s. */
-  private static Outcome interrupted(int home) {
+  private static SimulationResult interrupted(int home) {
     Tasks tasks = new Tasks();
     tasks.add(0, 20, 10, home);
     Scenario scenario =
@@ -70,7 +70,7 @@ class ModelTest {
 
   @Test
   void whatADeadMachineRanBeginsAgainWhenItsLeaseHasLapsed() {
-    Outcome outcome = interrupted(1);
+    SimulationResult outcome = interrupted(1);
     assertThat(outcome.restarts()).isEqualTo(1);
     assertThat(outcome.makespanSeconds())
         .isCloseTo(5 + SimulatedCluster.LEASE_MILLIS / 1_000.0 + 20, within(EXACT));
@@ -105,7 +105,7 @@ class ModelTest {
     List<MachineSpec> two =
         List.of(new MachineSpec(4, 1, 1_000, 10), new MachineSpec(2, 1, 1_000, 10));
     Scenario scenario = new Scenario("small", two, tasks, false, 10, Network.LOCAL, List.of());
-    Outcome outcome = Simulation.run(scenario, "oracle", Map.of(), 1).outcome();
+    SimulationResult outcome = Simulation.run(scenario, "oracle", Map.of(), 1).outcome();
     // 440 s of work: all six cores are busy until four long ones are left, which have one each.
     assertThat(outcome.makespanSeconds()).isLessThan(106);
   }

@@ -30,7 +30,7 @@ class ScaleTest {
     LiveDriver driver =
         Simulation.live(scenario, BalancePolicy.of(Tunes.DEFAULTS), Tunes.DEFAULTS, 1);
     try {
-      Outcome outcome =
+      SimulationResult outcome =
           Simulation.run(scenario, "default", driver, 1, ModelFault.NONE, 1_000_000).outcome();
       assertThat(used() - before).isLessThan(NODES * NODE_BYTES + TASKS * TASK_BYTES);
       assertThat(outcome.meanSlowdown()).isLessThan(1.5);

@@ -2,7 +2,7 @@ package dev.mosey.sim.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -81,7 +81,7 @@ class ExplorerTest {
 
   @Test
   void suchWalksFindARestartedHomeThatDoesNotWait() {
-    assertThat(walk(Profiles.HOME_RESTART.under(new Rules(true, true, false))).fault())
+    assertThat(walk(Profiles.HOME_RESTART.under(new SafetyRules(true, true, false))).fault())
         .contains("runs on");
   }
 
@@ -114,7 +114,7 @@ class ExplorerTest {
     }
   }
 
-  private static void isFoundWithout(Rules rules, String what) {
+  private static void isFoundWithout(SafetyRules rules, String what) {
     Explorer.Result result = Explorer.explore(Profiles.BREAKABLE.under(rules));
     System.out.println(result.describe("without"));
     assertThat(result.fault()).contains(what);
@@ -124,25 +124,26 @@ class ExplorerTest {
   @Test
   void findsTheFaultWhenTheLeaseIsSwitchedOff() {
     isFoundWithout(
-        new Rules(false, true, true), "h.1/1 runs on a#1, but the job records say WAITING");
+        new SafetyRules(false, true, true), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   @Tag("long")
   void findsTheFaultWhenTheSourceResumesByTimeOut() {
     isFoundWithout(
-        new Rules(true, false, true), "h.1/1 runs on a#1, but the job records say PLACED b#1");
+        new SafetyRules(true, false, true),
+        "h.1/1 runs on a#1, but the job records say PLACED b#1");
   }
 
   @Test
   void findsTheFaultWhenARestartedHomeDoesNotWait() {
     isFoundWithout(
-        new Rules(true, true, false), "h.1/1 runs on a#1, but the job records say WAITING");
+        new SafetyRules(true, true, false), "h.1/1 runs on a#1, but the job records say WAITING");
   }
 
   @Test
   void findsTheFaultWhenAHomeThatWritesRenewsWhateverItsHostsSay() {
-    Rules rules = new Rules(true, true, true, false);
+    SafetyRules rules = new SafetyRules(true, true, true, false);
     Explorer.Result result = Explorer.explore(Profiles.STALL.under(rules));
     System.out.println(result.describe("without"));
     assertThat(result.fault()).contains("runs on a#1, but the job records say");

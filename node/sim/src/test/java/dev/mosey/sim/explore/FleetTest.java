@@ -2,7 +2,7 @@ package dev.mosey.sim.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.lease.Rules;
+import dev.mosey.policy.lease.SafetyRules;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
  * a network that delays, repeats, reorders and loses.
  */
 class FleetTest {
-  private static void holds(FleetShape shape, long from, long to) {
+  private static void holds(FleetConfig shape, long from, long to) {
     long begin = System.nanoTime();
     long events = 0;
     long restarts = 0;
@@ -34,22 +34,22 @@ class FleetTest {
 
   @Test
   void holdsForHundredsOfSeedsOfASmallCluster() {
-    holds(FleetShape.SMALL, 1, 301);
+    holds(FleetConfig.SMALL, 1, 301);
   }
 
   @Test
   void holdsForHundredsOfNodes() {
-    holds(FleetShape.LARGE, 1, 3);
+    holds(FleetConfig.LARGE, 1, 3);
   }
 
   @Test
   void holdsWhileNodesJoin() {
-    holds(new FleetShape(12, 2, 2, 20, 60_000, 1.5, Rules.SAFE, 10), 1, 51);
+    holds(new FleetConfig(12, 2, 2, 20, 60_000, 1.5, SafetyRules.SAFE, 10), 1, 51);
   }
 
-  private static void isFoundWithout(Rules rules, long firstSeed) {
+  private static void isFoundWithout(SafetyRules rules, long firstSeed) {
     for (long seed = firstSeed; seed < firstSeed + 1_000; seed++) {
-      Fleet.Result result = Fleet.run(FleetShape.SMALL.under(rules), seed);
+      Fleet.Result result = Fleet.run(FleetConfig.SMALL.under(rules), seed);
       if (result.fault() != null) {
         System.out.println("seed " + seed + ": " + result.fault());
         assertThat(result.fault()).contains("run");
@@ -62,38 +62,38 @@ class FleetTest {
 
   @Test
   void findsTheFaultWhenTheLeaseIsSwitchedOff() {
-    isFoundWithout(new Rules(false, true, true), 1);
+    isFoundWithout(new SafetyRules(false, true, true), 1);
   }
 
   @Test
   void findsTheFaultWhenTheSourceResumesByTimeOut() {
     // One seed in 200 does: these are shortly before such a one.
-    isFoundWithout(new Rules(true, false, true), 340);
+    isFoundWithout(new SafetyRules(true, false, true), 340);
   }
 
   @Test
   void findsTheFaultWhenARestartedHomeDoesNotWait() {
-    isFoundWithout(new Rules(true, true, false), 1);
+    isFoundWithout(new SafetyRules(true, true, false), 1);
   }
 
   @Test
   void givesTheSameForTheSameSeed() {
-    assertThat(Fleet.run(FleetShape.SMALL, 7)).isEqualTo(Fleet.run(FleetShape.SMALL, 7));
+    assertThat(Fleet.run(FleetConfig.SMALL, 7)).isEqualTo(Fleet.run(FleetConfig.SMALL, 7));
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 12, unit = TimeUnit.HOURS)
   void holdsForThousandsOfSeeds() {
-    holds(FleetShape.SMALL, 301, 21_000);
-    holds(FleetShape.LARGE, 3, 5);
-    holds(FleetShape.LARGE, 1_000, 1_200);
+    holds(FleetConfig.SMALL, 301, 21_000);
+    holds(FleetConfig.LARGE, 3, 5);
+    holds(FleetConfig.LARGE, 1_000, 1_200);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void holdsWithFiveThousandNodesOfWhichMostJoinMeanwhile() {
-    holds(new FleetShape(5_000, 1_875, 2, 7_500, 120_000, 2, Rules.SAFE, 3_000), 1, 2);
+    holds(new FleetConfig(5_000, 1_875, 2, 7_500, 120_000, 2, SafetyRules.SAFE, 3_000), 1, 2);
   }
 }

@@ -1,6 +1,6 @@
 package dev.mosey.node.files.daemon;
 
-import dev.mosey.node.config.Section;
+import dev.mosey.node.config.ConfigSection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ public record FilesSettings(
     long rollbackBytes) {
 
   /** Reads the section and reports invalid values to it. */
-  public static FilesSettings read(Section section) {
+  public static FilesSettings read(ConfigSection section) {
     return new FilesSettings(
         section.flag("mount"),
         section.list("hidden").stream().map(FilesSettings::normalized).toList(),

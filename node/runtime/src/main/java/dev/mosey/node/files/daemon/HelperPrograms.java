@@ -1,7 +1,7 @@
 package dev.mosey.node.files.daemon;
 
 import dev.mosey.node.files.linux.Flags;
-import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
 import dev.mosey.policy.files.CachePolicy;
@@ -50,7 +50,7 @@ final class HelperPrograms {
                 "-Xmx512m",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                ClassPlace.of(main) + File.pathSeparator + ClassPlace.of(CachePolicy.class),
+                ClassLocation.of(main) + File.pathSeparator + ClassLocation.of(CachePolicy.class),
                 main.getName()));
     command.addAll(List.of(arguments));
     return command;

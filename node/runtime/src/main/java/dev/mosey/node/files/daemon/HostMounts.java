@@ -4,8 +4,8 @@ import dev.mosey.node.files.mount.Mount;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;
 import dev.mosey.node.files.wire.Frame;
+import dev.mosey.node.stream.BlobConnectionPool;
 import dev.mosey.node.stream.BlobServer;
-import dev.mosey.node.stream.Connections;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.id.NodeName;
@@ -37,7 +37,7 @@ public final class HostMounts {
   /** Opens a stream to another node. */
   public interface Streams {
     /** Returns null if the node refuses the request line. */
-    Connections.Duplex open(NodeName node, String line) throws IOException;
+    BlobConnectionPool.Duplex open(NodeName node, String line) throws IOException;
   }
 
   private final NodeName self;
@@ -188,7 +188,7 @@ public final class HostMounts {
     String line =
         BlobServer.FILES
             + String.join(" ", self.value(), id[3], attempt.toString(), mount.spec().user(), id[0]);
-    try (Connections.Duplex home = streams.open(mount.spec().origin().node(), line)) {
+    try (BlobConnectionPool.Duplex home = streams.open(mount.spec().origin().node(), line)) {
       if (home != null) {
         connection.relay(home.in(), home.out(), home.socket());
       }

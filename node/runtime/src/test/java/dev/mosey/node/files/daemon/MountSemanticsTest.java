@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.files.linux.Libc;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.node.keeper.ClassPlace;
+import dev.mosey.node.keeper.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +46,8 @@ class MountSemanticsTest {
                     + " %s %s %s %s %d %d")
                 .formatted(
                     java,
-                    ClassPlace.of(RandomFileOperations.class),
-                    ClassPlace.of(Libc.class),
+                    ClassLocation.of(RandomFileOperations.class),
+                    ClassLocation.of(Libc.class),
                     RandomFileOperations.class.getName(),
                     mounted,
                     real,

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mosey.node.files.Resumption;
 import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.node.stream.Connections;
+import dev.mosey.node.stream.BlobConnectionPool;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
@@ -88,7 +88,7 @@ final class TestMount implements AutoCloseable {
     }
   }
 
-  private Connections.Duplex connect(NodeName node, String line) throws IOException {
+  private BlobConnectionPool.Duplex connect(NodeName node, String line) throws IOException {
     if (!isReachable) {
       throw new IOException("unreachable");
     }
@@ -108,7 +108,7 @@ final class TestMount implements AutoCloseable {
           });
       String answer = new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
       return answer.equals("OK\n")
-          ? new Connections.Duplex(client, client.getInputStream(), client.getOutputStream())
+          ? new BlobConnectionPool.Duplex(client, client.getInputStream(), client.getOutputStream())
           : null;
     }
   }

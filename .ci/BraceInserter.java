@@ -1,0 +1,74 @@
+import com.sun.source.tree.BlockTree;
+import com.sun.source.tree.CompilationUnitTree;
+import com.sun.source.tree.DoWhileLoopTree;
+import com.sun.source.tree.EnhancedForLoopTree;
+import com.sun.source.tree.ForLoopTree;
+import com.sun.source.tree.IfTree;
+import com.sun.source.tree.StatementTree;
+import com.sun.source.tree.WhileLoopTree;
+import com.sun.source.util.SourcePositions;
+import com.sun.source.util.TreeScanner;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Puts braces round what an {@code if}, an {@code else} or a loop has without. */
+final class BraceInserter extends TreeScanner<Void, Void> {
+  private final CompilationUnitTree unit;
+  private final SourcePositions positions;
+  private final TreeMap<Long, String> missing = new TreeMap<>();
+
+  private BraceInserter(CompilationUnitTree unit, SourcePositions positions) {
+    this.unit = unit;
+    this.positions = positions;
+  }
+
+  static String add(String text, CompilationUnitTree unit, SourcePositions positions) {
+    BraceInserter braces = new BraceInserter(unit, positions);
+    braces.scan(unit, null);
+    StringBuilder whole = new StringBuilder(text);
+    for (Map.Entry<Long, String> brace : braces.missing.descendingMap().entrySet()) {
+      whole.insert(Math.toIntExact(brace.getKey()), brace.getValue());
+    }
+    return whole.toString();
+  }
+
+  private void enclose(StatementTree body) {
+    if (body != null && !(body instanceof BlockTree)) {
+      missing.merge(positions.getStartPosition(unit, body), "{", String::concat);
+      missing.merge(positions.getEndPosition(unit, body), "}", String::concat);
+    }
+  }
+
+  @Override
+  public Void visitIf(IfTree tree, Void none) {
+    enclose(tree.getThenStatement());
+    if (!(tree.getElseStatement() instanceof IfTree)) {
+      enclose(tree.getElseStatement());
+    }
+    return super.visitIf(tree, none);
+  }
+
+  @Override
+  public Void visitForLoop(ForLoopTree tree, Void none) {
+    enclose(tree.getStatement());
+    return super.visitForLoop(tree, none);
+  }
+
+  @Override
+  public Void visitEnhancedForLoop(EnhancedForLoopTree tree, Void none) {
+    enclose(tree.getStatement());
+    return super.visitEnhancedForLoop(tree, none);
+  }
+
+  @Override
+  public Void visitWhileLoop(WhileLoopTree tree, Void none) {
+    enclose(tree.getStatement());
+    return super.visitWhileLoop(tree, none);
+  }
+
+  @Override
+  public Void visitDoWhileLoop(DoWhileLoopTree tree, Void none) {
+    enclose(tree.getStatement());
+    return super.visitDoWhileLoop(tree, none);
+  }
+}

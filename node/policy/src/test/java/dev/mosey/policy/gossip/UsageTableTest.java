@@ -1,0 +1,93 @@
+package dev.mosey.policy.gossip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.wire.HomeUse;
+import dev.mosey.protocol.wire.UserLoad;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class UsageTableTest {
+  private static final HostId ALPHA = new HostId(NodeName.of("alpha"), 1);
+  private static final HostId BETA = new HostId(NodeName.of("beta"), 3);
+  private static final HostId GAMMA = new HostId(NodeName.of("gamma"), 1);
+
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  @Test
+  void useReachesWhoWasNeverToldByItsHome() {
+    UsageTable beta = new UsageTable(BETA);
+    beta.own(Map.of("ann", 10.0, "bob", 1.0), Map.of());
+    UsageTable alpha = new UsageTable(ALPHA);
+    beta.window(random).forEach(alpha::merge);
+    alpha.own(Map.of("ann", 5.0), Map.of());
+    UsageTable gamma = new UsageTable(GAMMA);
+    alpha.window(random).forEach(gamma::merge);
+    assertThat(gamma.takeChanged()).isTrue();
+    assertThat(gamma.takeChanged()).isFalse();
+    assertThat(gamma.elsewhere()).isEqualTo(Map.of("ann", 15.0, "bob", 1.0));
+    assertThat(alpha.elsewhere()).as("its own is known better at home").containsEntry("ann", 10.0);
+  }
+
+  @Test
+  void whatUsersHaveNowIsAddedUpOverTheOtherHomesAndOldNodesSayNothingOfIt() {
+    UsageTable alpha = new UsageTable(ALPHA);
+    alpha.own(Map.of(), Map.of("ann", new UserLoad(9, 9, 9, 9)));
+    UsageTable beta = new UsageTable(BETA);
+    beta.own(Map.of(), Map.of("ann", new UserLoad(2, 1, 4, 512)));
+    beta.window(random).forEach(alpha::merge);
+    alpha.merge(new HomeUse(GAMMA, 1, Map.of("ann", 1.0), null));
+    assertThat(alpha.loadsElsewhere()).isEqualTo(Map.of("ann", new UserLoad(2, 1, 4, 512)));
+    beta.own(Map.of(), Map.of());
+    beta.window(random).forEach(alpha::merge);
+    assertThat(alpha.loadsElsewhere()).as("nothing runs there any more").isEmpty();
+  }
+
+  @Test
+  void whatManyUsersHaveStillFitsIntoAMessage() {
+    Map<String, Double> used = new HashMap<>();
+    Map<String, UserLoad> loads = new HashMap<>();
+    for (int user = 0; user < 32; user++) {
+      String name = "the-longest-name-of-a-user-is-" + (10 + user);
+      used.put(name, 1234567.0);
+      loads.put(name, new UserLoad(10_000, 1_000_000, 10_000.125, 12_345_678.5));
+    }
+    UsageTable alpha = new UsageTable(ALPHA);
+    alpha.own(used, loads);
+    assertThat(alpha.window(random)).singleElement().extracting(HomeUse::loads).isEqualTo(loads);
+    assertThat(Json.bytes(alpha.window(random)).length).isLessThan(8 * 1024);
+  }
+
+  @Test
+  void oldNewsChangeNothingAndWhoHasLeftIsForgotten() {
+    UsageTable alpha = new UsageTable(ALPHA);
+    alpha.merge(new HomeUse(BETA, 5, Map.of("ann", 10.0), Map.of()));
+    alpha.merge(new HomeUse(BETA, 4, Map.of("ann", 99.0), Map.of()));
+    alpha.merge(new HomeUse(new HostId(BETA.node(), 2), 9, Map.of("ann", 99.0), Map.of()));
+    assertThat(alpha.elsewhere()).isEqualTo(Map.of("ann", 10.0));
+    alpha.retain(GAMMA.node()::equals);
+    assertThat(alpha.elsewhere()).isEmpty();
+  }
+
+  @Test
+  void aMessageHasRoomForTheLoadsHoweverManyHomesAndUsersThereAre() {
+    UsageTable alpha = new UsageTable(ALPHA);
+    for (int home = 0; home < 200; home++) {
+      Map<String, Double> users = new HashMap<>();
+      for (int user = 0; user < 32; user++) {
+        users.put("user-with-a-long-name-" + home + "-" + user, 1.5);
+      }
+      alpha.merge(new HomeUse(new HostId(NodeName.of("n" + home), 1), 1, users, Map.of()));
+    }
+    alpha.own(Map.of("ann", 5.0), Map.of());
+    List<HomeUse> window = alpha.window(random);
+    assertThat(window.getFirst().home()).isEqualTo(ALPHA);
+    assertThat(Json.bytes(window)).hasSizeBetween(2_000, 12_000);
+  }
+}

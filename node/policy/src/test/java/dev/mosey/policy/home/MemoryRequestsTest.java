@@ -1,0 +1,111 @@
+package dev.mosey.policy.home;
+
+import static dev.mosey.policy.home.HomeMachineFixture.guest;
+import static dev.mosey.policy.home.HomeSamples.BETA;
+import static dev.mosey.policy.home.HomeSamples.HOME;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.policy.reason.ExitReasons;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.Cause;
+import dev.mosey.protocol.job.Exit;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.job.Resources;
+import dev.mosey.protocol.wire.Orders.Order;
+import dev.mosey.protocol.wire.Report.Guest;
+import dev.mosey.protocol.wire.Report.GuestState;
+import dev.mosey.protocol.wire.Report.OutputEnds;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** For how much memory tasks ask the second time, and when others have shown what they need. */
+class MemoryRequestsTest {
+  private static final long MIB = 1 << 20;
+
+  private final HomeMachineFixture home = new HomeMachineFixture();
+
+  private List<QueueHead> heads() {
+    return home.machine.view().heads(9, Map.of(), home.now());
+  }
+
+  private static GuestState.Ended ended(Exit exit) {
+    return new GuestState.Ended(exit, OutputEnds.NONE, 1, 2);
+  }
+
+  /** What a host is told of each job that it is to start. */
+  private double megabytesOrdered() {
+    return home.effects.stream()
+        .filter(HomeEffect.SendOrders.class::isInstance)
+        .map(effect -> ((HomeEffect.SendOrders) effect).orders())
+        .filter(orders -> orders.orders().stream().anyMatch(Order.Start.class::isInstance))
+        .flatMap(orders -> orders.specs().values().stream())
+        .mapToDouble(spec -> spec.resources().memoryMb())
+        .max()
+        .orElse(-1);
+  }
+
+  @Test
+  void eachFailureAsksForMoreAndSoDoesWhatItsHostIsTold() {
+    JobSpec spec =
+        HomeSamples.job().retries(9).retryMemory(2).resources(Resources.of(1, 4096)).spec();
+    long number = home.submit(spec);
+    for (double megabytes : List.of(4096.0, 8192.0, 16384.0)) {
+      assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(megabytes);
+      home.place(number, BETA, 0);
+      assertThat(megabytesOrdered()).isEqualTo(megabytes);
+      int incarnation = home.element(number, 0).incarnation();
+      Exit exit = Exit.signal(9).withReason(ExitReasons.memoryLimit(5324.8, 4096));
+      home.report(BETA, guest(number, incarnation, ended(exit)));
+      assertThat(home.element(number, 0).cause()).isEqualTo(Cause.MEMORY_LIMIT);
+      home.millis += 3_600_000;
+    }
+  }
+
+  @Test
+  void whoDoesNotWantThatAsksForTheSame() {
+    long number = home.submit(HomeSamples.job().retries(2).resources(Resources.of(1, 64)).spec());
+    home.place(number, BETA, 0);
+    home.report(BETA, guest(number, 1, ended(Exit.code(3))));
+    home.millis += 3_600_000;
+    assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(64);
+  }
+
+  private Guest element(long job, int index, GuestState state, long megabytes) {
+    return new Guest(new ProcessId(HOME, job, index), 1, state, 0, megabytes * MIB, null);
+  }
+
+  @Test
+  void whatElementsHaveUsedIsExpectedOfThoseAfterThemAndBindsNobody() {
+    long number = home.submit(HomeSamples.job().array("1-9").spec());
+    Job job = home.machine.books().job(number);
+    home.place(number, BETA, 0, 1, 2);
+    home.report(
+        BETA,
+        element(number, 1, ended(Exit.code(0)), 700),
+        element(number, 2, ended(Exit.code(0)), 900),
+        element(number, 3, HomeMachineFixture.running(), 0));
+    assertThat(home.machine.view().expectedBytes(job)).isEqualTo(900 * MIB);
+    assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(900);
+    home.place(number, BETA, 3);
+    assertThat(megabytesOrdered()).as("no limit").isZero();
+  }
+
+  @Test
+  void whatIsExpectedNeverKeepsAllFromRunning() {
+    long number = home.submit(HomeSamples.job().array("1-9").spec());
+    home.place(number, BETA, 0);
+    home.report(BETA, element(number, 1, ended(Exit.code(0)), 900_000));
+    assertThat(heads()).singleElement().satisfies(head -> assertThat(head.count()).isEqualTo(1));
+    assertThat(heads().getFirst().spec().resources().memoryMb()).isZero();
+  }
+
+  @Test
+  void whoSaysWhatItNeedsIsBelieved() {
+    JobSpec spec = HomeSamples.job().array("1-9").resources(Resources.of(1, 64)).spec();
+    long number = home.submit(spec);
+    home.place(number, BETA, 0, 1);
+    home.report(BETA, element(number, 1, ended(Exit.code(0)), 900));
+    assertThat(heads().getFirst().spec().resources().memoryMb()).isEqualTo(64);
+  }
+}

@@ -1,0 +1,135 @@
+package dev.mosey.node.cluster;
+
+import dev.mosey.policy.reason.JoinReasons;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.job.Reason;
+import dev.mosey.protocol.wire.Envelope;
+import dev.mosey.protocol.wire.Hello;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The ways between this node and those that remoting does not bring together: has each of them
+ * visited now and then, and knows which ways are blocked, as by a firewall. A plain object of one
+ * actor.
+ */
+final class ReachabilityTracker {
+  private static final int CALLS_PER_ROUND = 5;
+  private static final int ROUNDS_HEARD = 3;
+
+  /** One failure may be a node that is just starting. */
+  private static final int FAILURES_LEAST = 2;
+
+  private final MembershipDependencies wiring;
+  private final String ownAddress;
+  private final Consumer<Visited> told;
+  private final Map<String, Heard> heard = new HashMap<>();
+  private final Map<String, Blocked> blocked = new TreeMap<>();
+  private final ProbeSchedule turns = new ProbeSchedule();
+  private long calls;
+
+  /** What came of a visit to whom, at HOST:PORT. */
+  record Visited(String who, String address, ReachabilityProbe.Visit visit) {}
+
+  private record Blocked(Visited last, int times) {}
+
+  private record Heard(NodeName name, long round) {}
+
+  /**
+   * Knows nothing yet.
+   *
+   * @param told of what came of each visit, by another thread
+   */
+  ReachabilityTracker(MembershipDependencies wiring, String ownAddress, Consumer<Visited> told) {
+    this.wiring = wiring;
+    this.ownAddress = ownAddress;
+    this.told = told;
+  }
+
+  /**
+   * To be called with each knock. Every fifth time those are visited, and whoever has been heard
+   * lately, each in its turn.
+   *
+   * @param silent whom remoting does not reach, with names where they are known, by HOST:PORT
+   * @param hello what to bring
+   * @param httpUrl of a node, or null
+   * @return whether the {@link #notes} have changed
+   */
+  boolean visit(
+      Map<String, NodeName> silent,
+      Function<NodeName, Hello> hello,
+      Function<NodeName, String> httpUrl) {
+    if (++calls % CALLS_PER_ROUND != 0) {
+      return false;
+    }
+    heard.values().removeIf(each -> each.round() < round() - ROUNDS_HEARD);
+    Map<String, NodeName> all = new TreeMap<>(silent);
+    heard.forEach((address, each) -> all.put(address, each.name()));
+    boolean changed = blocked.keySet().retainAll(all.keySet());
+    for (String address : turns.next(all.keySet())) {
+      NodeName name = all.get(address);
+      bring(name, address, hello.apply(name), name == null ? null : httpUrl.apply(name));
+    }
+    return changed;
+  }
+
+  /** Visits one; returns at once. */
+  void bring(NodeName name, String address, Hello hello, String httpUrl) {
+    Envelope letter = new Envelope(wiring.self(), name, hello);
+    Runnable visit =
+        () ->
+            told.accept(
+                new Visited(
+                    name == null ? address : name.value(),
+                    address,
+                    wiring.courier().visit(ownAddress, letter, address, httpUrl)));
+    Thread.ofVirtual().name("node-visit").start(visit);
+  }
+
+  private long round() {
+    return calls / CALLS_PER_ROUND;
+  }
+
+  /** Whoever is at HOST:PORT has spoken to this node, and is no member. */
+  void heard(NodeName name, String address) {
+    heard.put(address, new Heard(name, round()));
+  }
+
+  /** Takes note of what came of a visit. */
+  void judge(Visited visited) {
+    String address = visited.address();
+    ReachabilityProbe.Visit visit = visited.visit();
+    boolean lives = visit.lives() || heard.containsKey(address);
+    boolean open = visit.there() == null && visit.back() == null;
+    turns.ended(address, !open);
+    if (open || !lives) {
+      // Who gives no sign of life is off, as far as anybody can tell from here.
+      blocked.remove(address);
+    } else {
+      Blocked before = blocked.get(address);
+      blocked.put(address, new Blocked(visited, before == null ? 1 : before.times() + 1));
+    }
+  }
+
+  /** One line for each way that is blocked, and what opens it. */
+  List<Reason> notes() {
+    List<Reason> notes = new ArrayList<>();
+    for (Blocked each : blocked.values()) {
+      Visited last = each.last();
+      if (each.times() >= FAILURES_LEAST) {
+        notes.add(
+            last.visit().there() != null
+                ? JoinReasons.portBlocked(
+                    wiring.self().node().value(), last.who(), last.address(), last.visit().there())
+                : JoinReasons.portBlocked(
+                    last.who(), wiring.self().node().value(), ownAddress, last.visit().back()));
+      }
+    }
+    return notes;
+  }
+}

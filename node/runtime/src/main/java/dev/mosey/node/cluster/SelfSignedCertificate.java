@@ -1,0 +1,107 @@
+package dev.mosey.node.cluster;
+
+import java.io.ByteArrayOutputStream;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+
+/**
+ * A certificate for a key pair, signed by itself (RFC 5280). Written byte by byte, for the JDK has
+ * no public way to make one, and its keytool is one more JVM to wait for at a node's first start.
+ */
+final class SelfSignedCertificate {
+  private static final int INTEGER = 0x02;
+  private static final int BITS = 0x03;
+  private static final int OBJECT_ID = 0x06;
+  private static final int TEXT = 0x0c;
+  private static final int SHORT_TIME = 0x17;
+  private static final int LONG_TIME = 0x18;
+  private static final int SEQUENCE = 0x30;
+  private static final int SET = 0x31;
+  private static final int VERSION = 0xa0;
+
+  private static final byte[] COMMON_NAME = {0x55, 0x04, 0x03};
+  private static final byte[] ECDSA_WITH_SHA256 = {
+    0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 0x04, 0x03, 0x02
+  };
+
+  private static final int SERIAL_BITS = 63;
+
+  /** From this year on a time has four digits for the year. */
+  private static final int LONG_YEARS = 2050;
+
+  private SelfSignedCertificate() {}
+
+  /**
+   * Makes one.
+   *
+   * @param pair an elliptic-curve key and its public half
+   * @param name of whom it belongs to
+   * @param from the second from which on it is valid
+   * @param until the last second
+   */
+  static byte[] certificate(KeyPair pair, String name, Instant from, Instant until)
+      throws GeneralSecurityException {
+    byte[] algorithm = der(SEQUENCE, der(OBJECT_ID, ECDSA_WITH_SHA256));
+    byte[] who =
+        der(
+            SEQUENCE,
+            der(
+                SET,
+                der(
+                    SEQUENCE,
+                    der(OBJECT_ID, COMMON_NAME),
+                    der(TEXT, name.getBytes(StandardCharsets.UTF_8)))));
+    BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE);
+    byte[] content =
+        der(
+            SEQUENCE,
+            der(VERSION, der(INTEGER, new byte[] {2})),
+            der(INTEGER, serial.toByteArray()),
+            algorithm,
+            who,
+            der(SEQUENCE, time(from), time(until)),
+            who,
+            pair.getPublic().getEncoded());
+    Signature signature = Signature.getInstance("SHA256withECDSA");
+    signature.initSign(pair.getPrivate());
+    signature.update(content);
+    byte[] noBitUnused = {0};
+    return der(SEQUENCE, content, algorithm, der(BITS, noBitUnused, signature.sign()));
+  }
+
+  private static byte[] time(Instant time) {
+    boolean isLong = time.atOffset(ZoneOffset.UTC).getYear() >= LONG_YEARS;
+    String text =
+        DateTimeFormatter.ofPattern(isLong ? "yyyyMMddHHmmss'Z'" : "yyMMddHHmmss'Z'")
+            .withZone(ZoneOffset.UTC)
+            .format(time);
+    return der(isLong ? LONG_TIME : SHORT_TIME, text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  /** A value of this type, its length in front. */
+  private static byte[] der(int type, byte[]... parts) {
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    for (byte[] part : parts) {
+      content.writeBytes(part);
+    }
+    int length = content.size();
+    ByteArrayOutputStream whole = new ByteArrayOutputStream();
+    whole.write(type);
+    if (length >= 0x100) {
+      whole.write(0x82);
+      whole.write(length >> 8);
+    } else if (length >= 0x80) {
+      whole.write(0x81);
+    }
+    whole.write(length);
+    whole.writeBytes(content.toByteArray());
+    return whole.toByteArray();
+  }
+}

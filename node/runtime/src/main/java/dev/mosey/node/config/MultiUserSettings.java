@@ -1,0 +1,65 @@
+package dev.mosey.node.config;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+
+/**
+ * Whether several people share the cluster. See {@code mosd.users} in {@code reference.conf}. A
+ * person is their user name, which is the same on all machines.
+ *
+ * @param shared whether each has rights of their own; if not, all that follows is without effect
+ * @param rootJobs whether root's jobs may run, too
+ * @param administrators the Unix group of those who may steer what others have
+ * @param machineOwner the user whose machine this is; empty = nobody's
+ * @param login the socket by which people on this machine are known
+ */
+public record MultiUserSettings(
+    boolean shared, boolean rootJobs, String administrators, String machineOwner, Path login) {
+  private static final Pattern NAME =
+      Pattern.compile("[^\\s:,/\\p{Cntrl}-][^\\s:,/\\p{Cntrl}]{0,63}");
+  private static final int LOGIN_MAX = 100;
+
+  /** Refuses a node that can't be one of several people, in a line with a hint. */
+  public void check(ConfigProblems problems) {
+    if (shared && !isRoot()) {
+      problems.refuse(
+          "mosd.users.shared requires the daemon to run as root",
+          "run mosd as a system service (see docs/sharing.md), or turn mosd.users.shared off");
+    }
+  }
+
+  private static boolean isRoot() {
+    try {
+      return Integer.valueOf(0).equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return false;
+    }
+  }
+
+  static MultiUserSettings read(ConfigSection section) {
+    return new MultiUserSettings(
+        section.flag("shared"),
+        section.flag("root-jobs"),
+        section.parsed("administrators", MultiUserSettings::name),
+        section.parsed("machine-owner", MultiUserSettings::name),
+        section.parsed("login", MultiUserSettings::socket));
+  }
+
+  private static String name(String text) {
+    if (!text.isEmpty() && !NAME.matcher(text).matches()) {
+      throw new IllegalArgumentException("invalid user or group name '" + text + "'");
+    }
+    return text;
+  }
+
+  private static Path socket(String text) {
+    Path path = Path.of(text).normalize();
+    if (!path.isAbsolute() || text.length() > LOGIN_MAX) {
+      throw new IllegalArgumentException(
+          "mosd.users.login must be an absolute path of at most " + LOGIN_MAX + " characters");
+    }
+    return path;
+  }
+}

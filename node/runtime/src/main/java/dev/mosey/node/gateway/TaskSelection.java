@@ -1,0 +1,79 @@
+package dev.mosey.node.gateway;
+
+import dev.mosey.protocol.event.BooksEvent.Run;
+import dev.mosey.protocol.id.JobId;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
+import java.util.List;
+
+/**
+ * What an id in a path means: a whole job {@code alpha.17}, an element {@code alpha.17.3}, or
+ * elements {@code alpha.17.3-9}.
+ *
+ * @param job the job
+ * @param first smallest array index, or -1 for the whole job
+ * @param last largest array index, or -1
+ */
+record TaskSelection(JobId job, int first, int last) {
+  /**
+   * Parses an id.
+   *
+   * @throws ApiException 400 with one line
+   */
+  static TaskSelection parse(String text) {
+    int dash = text.lastIndexOf('-');
+    int dot = text.lastIndexOf('.');
+    try {
+      if (dash > dot && dot > 0 && text.indexOf('.') != dot) {
+        ProcessId from = ProcessId.parse(text.substring(0, dash));
+        int to = Integer.parseUnsignedInt(text.substring(dash + 1));
+        if (to < from.task()) {
+          throw ApiException.badRequest(
+              "invalid range '" + text + "': the end is before the start", null);
+        }
+        return new TaskSelection(from.jobId(), from.task(), to);
+      }
+      ProcessId id = ProcessId.parse(text);
+      return id.isElement()
+          ? new TaskSelection(id.jobId(), id.task(), id.task())
+          : new TaskSelection(id.jobId(), -1, -1);
+    } catch (NumberFormatException e) {
+      throw ApiException.badRequest(
+          "invalid job ID '" + text + "'",
+          "use an ID such as alpha.17, alpha.17.3 or alpha.17.3-9");
+    } catch (IllegalArgumentException e) {
+      throw ApiException.badRequest(e.getMessage(), null);
+    }
+  }
+
+  boolean isWholeJob() {
+    return first < 0;
+  }
+
+  /** The one process that is meant: an element, or a job of one task. */
+  ProcessId process() {
+    return job.process(isWholeJob() ? ProcessId.SINGLE : first);
+  }
+
+  /**
+   * The positions in the job, or null for all of it.
+   *
+   * @param array the job's indices, or null when it has one task
+   * @throws ApiException 404 when the job has none of them
+   */
+  List<Run> positions(ArraySpec array) {
+    if (isWholeJob()) {
+      return null;
+    }
+    if (array == null) {
+      throw ApiException.notFound(
+          job + " is not a job array, so it has no task " + first, "use the job ID " + job);
+    }
+    int begin = array.below(first);
+    int end = array.below(last + 1L);
+    if (begin == end) {
+      throw ApiException.notFound(job + " has no such array task", "valid indices: " + array);
+    }
+    return List.of(new Run(begin, end - 1));
+  }
+}

@@ -1,0 +1,62 @@
+package dev.mosey.node.host;
+
+import dev.mosey.protocol.wire.Report.RefusalCode;
+
+/** A status line from {@code mosd-live} or {@code mosd-view} about the command being run. */
+sealed interface HelperStatus {
+  /** It runs, and can be packed. */
+  record Up() implements HelperStatus {}
+
+  /** It runs, and can't be packed on this node. */
+  record Plain(String why) implements HelperStatus {}
+
+  /** It is packed and ends. */
+  record Saved() implements HelperStatus {}
+
+  /** It was packed and runs on. */
+  record Kept() implements HelperStatus {}
+
+  /** It stands still, and whatever is on its way to its standard input is to come. */
+  record Input() implements HelperStatus {}
+
+  /** It can't be packed now, and runs on. */
+  record Unable(String why) implements HelperStatus {}
+
+  /** It does not run here. */
+  record NotStarted(RefusalCode code, String why) implements HelperStatus {}
+
+  /** Reads one. */
+  static HelperStatus of(String line) {
+    int space = line.indexOf(' ');
+    String word = space < 0 ? line : line.substring(0, space);
+    String rest = space < 0 ? "" : line.substring(space + 1);
+    return switch (word) {
+      case "up" -> new Up();
+      case "plain" -> new Plain(rest);
+      case "saved" -> new Saved();
+      case "kept" -> new Kept();
+      case "input" -> new Input();
+      case "unable" -> new Unable(rest);
+      case "refused" -> refused(rest);
+      case "directory" ->
+          new NotStarted(
+              RefusalCode.NO_DIRECTORY, "cannot enter the job's working directory: " + rest);
+      case "files" ->
+          new NotStarted(
+              RefusalCode.NOT_ABLE, "cannot access the job's files on the home node: " + rest);
+      case "stale" -> new NotStarted(RefusalCode.IMAGE_STALE, rest);
+      case "lost" -> new NotStarted(RefusalCode.RESTORE_FAILED, rest);
+      default -> new Unable("unexpected reply from mosd-live: " + line);
+    };
+  }
+
+  /** By the number of Linux's error. */
+  private static NotStarted refused(String number) {
+    return switch (number) {
+      case "2", "20" -> new NotStarted(RefusalCode.NO_COMMAND, "No such file or directory");
+      case "13" -> new NotStarted(RefusalCode.NOT_EXECUTABLE, "Permission denied");
+      default ->
+          new NotStarted(RefusalCode.NOT_EXECUTABLE, "cannot execute the command: errno " + number);
+    };
+  }
+}

@@ -1,0 +1,145 @@
+package dev.mosey.node.stream;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+
+/**
+ * What turns an older blob into a newer one: what differs, each part as its position, its length
+ * and its bytes; position -1 ends them. Pages are compared where they lie, so what moves all that
+ * follows it makes all of that differ. Who applies them checks what comes out of it.
+ */
+public final class BlockDelta {
+  static final int BLOCK_BYTES = 64 * 1024;
+
+  /** What a program changes is scattered over its memory. */
+  private static final int PAGE_BYTES = 4 * 1024;
+
+  private static final long END = -1;
+
+  /** After so many equal bytes a block without any is a sign of life. */
+  private static final long SILENCE_BYTES = 4L << 20;
+
+  private BlockDelta() {}
+
+  /**
+   * Writes them.
+   *
+   * @param older null when it is not known: then everything differs
+   * @param known so many of its first bytes the other side has
+   * @return how many bytes differ, counted in pages
+   */
+  static long write(FileChannel newer, FileChannel older, long known, DataOutputStream out)
+      throws IOException {
+    ByteBuffer now = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    ByteBuffer before = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    byte[] bytes = new byte[BLOCK_BYTES];
+    long differing = 0;
+    for (long at = 0; fill(now, newer, at, Long.MAX_VALUE); at += BLOCK_BYTES) {
+      boolean isKnown = older != null && fill(before, older, at, known);
+      int length = now.remaining();
+      now.get(bytes, 0, length);
+      now.flip();
+      long sent = 0;
+      for (int from = 0; from < length; ) {
+        int to = from;
+        while (to < length && !(isKnown && isSame(now, before, to, length))) {
+          to += PAGE_BYTES;
+        }
+        to = Math.min(to, length);
+        if (to > from) {
+          put(out, at + from, bytes, from, to - from);
+        }
+        sent += to - from;
+        from = to + PAGE_BYTES;
+      }
+      differing += sent;
+      if (sent == 0 && at % SILENCE_BYTES == 0) {
+        put(out, at, bytes, 0, 0);
+        out.flush();
+      }
+    }
+    out.writeLong(END);
+    return differing;
+  }
+
+  private static void put(DataOutputStream out, long at, byte[] bytes, int from, int count)
+      throws IOException {
+    out.writeLong(at);
+    out.writeInt(count);
+    out.write(bytes, from, count);
+  }
+
+  /** Whether the page that begins there is the same in both, as far as there is one. */
+  private static boolean isSame(ByteBuffer now, ByteBuffer before, int at, int length) {
+    int count = Math.min(PAGE_BYTES, length - at);
+    return at + count <= before.limit() && now.slice(at, count).equals(before.slice(at, count));
+  }
+
+  /**
+   * How many bytes differ, counted in pages.
+   *
+   * @param blocksMax of more blocks so many are compared, evenly spread, and stand for all
+   */
+  public static long count(FileChannel newer, FileChannel older, int blocksMax) throws IOException {
+    ByteBuffer now = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    ByteBuffer before = ByteBuffer.allocateDirect(BLOCK_BYTES);
+    long every = Math.ceilDiv(newer.size(), (long) BLOCK_BYTES * blocksMax);
+    long differing = 0;
+    for (long at = 0; fill(now, newer, at, Long.MAX_VALUE); at += every * BLOCK_BYTES) {
+      boolean isKnown = fill(before, older, at, Long.MAX_VALUE);
+      int length = now.remaining();
+      for (int page = 0; page < length; page += PAGE_BYTES) {
+        boolean same = isKnown && isSame(now, before, page, length);
+        differing += same ? 0 : Math.min(PAGE_BYTES, length - page) * every;
+      }
+    }
+    return Math.min(differing, newer.size());
+  }
+
+  /**
+   * The block at that position, as far as there is one before the end; false when there is none.
+   */
+  private static boolean fill(ByteBuffer block, FileChannel from, long at, long end)
+      throws IOException {
+    block.clear().limit(Math.clamp(end - at, 0, BLOCK_BYTES));
+    int count = 0;
+    while (block.hasRemaining() && count >= 0) {
+      count = from.read(block, at + block.position());
+    }
+    return block.flip().hasRemaining();
+  }
+
+  /**
+   * Applies them to a file that holds the known part of the older one.
+   *
+   * @param length of the newer one: nothing is written beyond it, and the file ends there
+   */
+  static void apply(DataInputStream in, FileChannel file, long length) throws IOException {
+    byte[] bytes = new byte[BLOCK_BYTES];
+    for (long at = in.readLong(); at != END; at = in.readLong()) {
+      int count = in.readInt();
+      if (at < 0 || count < 0 || count > BLOCK_BYTES || at > length - count) {
+        throw new IOException(
+            "invalid block in a delta transfer: " + count + " bytes at offset " + at);
+      }
+      in.readFully(bytes, 0, count);
+      ByteBuffer block = ByteBuffer.wrap(bytes, 0, count);
+      while (block.hasRemaining()) {
+        file.write(block, at + block.position());
+      }
+    }
+    if (file.size() < length) {
+      throw new EOFException(
+          "incomplete delta transfer: the file has only "
+              + file.size()
+              + " of "
+              + length
+              + " bytes");
+    }
+    file.truncate(length);
+  }
+}

@@ -1,0 +1,38 @@
+package dev.mosey.node.home;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.store.Fixtures;
+import dev.mosey.node.store.NodeStore;
+import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.ArraySpec;
+import dev.mosey.protocol.job.Blob;
+import dev.mosey.protocol.job.JobSpec;
+import dev.mosey.protocol.json.Json;
+import java.nio.file.Path;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TaskEntriesTest {
+  private static final int LINES = 12;
+
+  @TempDir Path directory;
+
+  /** Together they are more than is kept of one job. */
+  @Test
+  void eachTaskGetsItsLineInWhateverOrderTheyBegin() {
+    String[] all =
+        IntStream.range(0, LINES).mapToObj(i -> i + "x".repeat(1 << 20)).toArray(String[]::new);
+    try (NodeStore store = Fixtures.open(directory)) {
+      Blob blob = store.blobs().put(Json.bytes(all));
+      TaskEntries lines = new TaskEntries(store.blobs());
+      JobSpec spec =
+          SpecVariants.withEntries(TestHome.spec(new ArraySpec(1, LINES, 1, 0), "true"), blob);
+      for (int task : new int[] {1, 2, 3, 12, 7, 6, 8, 11, 1}) {
+        assertThat(lines.of(spec, new ProcessId(TestHome.ALPHA, 1, task)).line())
+            .isEqualTo(all[task - 1]);
+      }
+    }
+  }
+}

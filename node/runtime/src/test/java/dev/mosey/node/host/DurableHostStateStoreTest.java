@@ -1,0 +1,37 @@
+package dev.mosey.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.mosey.node.store.AtomicFile;
+import dev.mosey.protocol.id.BooksId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.json.Json;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class DurableHostStateStoreTest {
+  @TempDir Path disk;
+
+  /** A host whose disk takes nothing must not end because a home it did not know writes to it. */
+  @Test
+  void knowsBooksThatTheDiskRefusesAndWritesThemOnceItCan() throws IOException {
+    Path directory = disk.resolve("not-there-yet");
+    AtomicFile file = new AtomicFile(directory.resolve("books"));
+    BooksId books = new BooksId(NodeName.of("alpha"), "a", 1, 1);
+    DurableHostStateStore memory = memory(file);
+    memory.remember(books);
+    assertThat(memory.books()).containsExactly(books);
+
+    Files.createDirectory(directory);
+    memory.flush();
+    assertThat(memory(file).books()).containsExactly(books);
+  }
+
+  private static DurableHostStateStore memory(AtomicFile file) {
+    return new DurableHostStateStore(null, file, (JsonMapper) Json.MAPPER);
+  }
+}

@@ -1,0 +1,43 @@
+package dev.mosey.node.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.node.files.JobFiles;
+import dev.mosey.protocol.id.HostId;
+import dev.mosey.protocol.id.NodeName;
+import dev.mosey.protocol.wire.Report;
+import dev.mosey.protocol.wire.WireMessage;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OutgoingMessagesTest {
+  @Test
+  void aReportSaysFromWhichMachineItIs() {
+    ProcessHost.Parts parts =
+        new ProcessHost.Parts(
+            null,
+            "this one",
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            JobFiles.LOCAL,
+            null,
+            null);
+    Report report = new Report(new HostId(NodeName.of("beta"), 1), 1, null, List.of());
+    WireMessage sent = new OutgoingMessages(parts, (id, incarnation) -> false).asSent(report);
+    assertThat(sent).isEqualTo(report.from("this one"));
+  }
+}

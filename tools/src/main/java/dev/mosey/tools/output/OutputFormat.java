@@ -1,0 +1,42 @@
+package dev.mosey.tools.output;
+
+import dev.mosey.protocol.option.Common;
+import dev.mosey.protocol.option.Failure;
+import dev.mosey.protocol.option.Parsed;
+import dev.mosey.tools.Caller;
+import dev.mosey.tools.CommandContext;
+
+/** How to print. */
+public enum OutputFormat {
+  /** For people. */
+  TABLE,
+  /** For people, with more columns. */
+  WIDE,
+  /** One JSON value. */
+  JSON,
+  /** Ids only. */
+  QUIET;
+
+  /** What the options say, else {@code MOSEY_FORMAT}. */
+  public static OutputFormat of(Parsed<CommandContext> in, Caller caller) {
+    if (in.has(Common.JSON)) {
+      return JSON;
+    }
+    String word = in.has(Common.OUTPUT) ? in.text(Common.OUTPUT) : caller.variable("MOSEY_FORMAT");
+    return switch (word == null ? "table" : word) {
+      case "table" -> TABLE;
+      case "wide" -> WIDE;
+      case "json" -> JSON;
+      case "quiet" -> QUIET;
+      default ->
+          throw Failure.usage(
+              "invalid value '" + word + "' for MOSEY_FORMAT: expected table, wide, json or quiet",
+              null);
+    };
+  }
+
+  /** Whether people read it. */
+  public boolean forPeople() {
+    return this == TABLE || this == WIDE;
+  }
+}

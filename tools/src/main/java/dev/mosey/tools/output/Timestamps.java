@@ -1,0 +1,41 @@
+package dev.mosey.tools.output;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.zone.ZoneRules;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * Points in time for people: as {@code date} would show them to the caller, and as {@code --begin}
+ * and {@code --since} take them again. Programs get UTC.
+ */
+public final class Timestamps {
+  private static final Pattern UTC =
+      Pattern.compile("\\b\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z");
+  private static final DateTimeFormatter TO_THE_SECOND =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss");
+
+  private Timestamps() {}
+
+  /**
+   * A time, or a sentence of a node with times in it, with local ones instead.
+   *
+   * @param said may be null
+   */
+  public static String local(String said, ZoneRules zone) {
+    return said == null ? null : UTC.matcher(said).replaceAll(found -> local(found, zone));
+  }
+
+  private static String local(MatchResult found, ZoneRules zone) {
+    try {
+      Instant time = Instant.parse(found.group());
+      return TO_THE_SECOND.format(
+          LocalDateTime.ofEpochSecond(time.getEpochSecond(), 0, zone.getOffset(time)));
+    } catch (DateTimeException noTime) {
+      return found.group();
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package dev.mosey.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.tools.Typist.Seen;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What is typed in other letters than those of ASCII, in a JVM of its own. */
+class RawArgumentsTest {
+  private static final String MAIN = "dev.mosey.tools.Main";
+  private static final String HINT =
+      "hint: arguments must be UTF-8; if this is a file name, rename the file\n";
+
+  @TempDir Path directory;
+  private final FakeNode node = new FakeNode();
+
+  @AfterEach
+  void stop() {
+    node.close();
+  }
+
+  /** Has a shell obey a line, since it can type what is no text; {@code tool} starts one. */
+  private Seen types(String locale, String line) throws Exception {
+    String tool = "tool() { exec \"$0\" -XX:TieredStopAtLevel=1 " + MAIN + " \"$@\"; }\n";
+    String java = Path.of(System.getProperty("java.home"), "bin/java").toString();
+    ProcessBuilder builder =
+        new ProcessBuilder("sh", "-c", tool + line, java).directory(directory.toFile());
+    builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+    builder.environment().keySet().removeAll(List.of("MOSEY_FORMAT", "JAVA_TOOL_OPTIONS"));
+    builder.environment().put("LC_ALL", locale);
+    builder.environment().put("MOSEY_NODE", node.url());
+    builder.environment().put("MOSEY_TOKEN", "secret");
+    Process process = builder.start();
+    process.getOutputStream().close();
+    String out = new String(process.getInputStream().readAllBytes(), UTF_8);
+    String err = new String(process.getErrorStream().readAllBytes(), UTF_8);
+    return new Seen(process.waitFor(), out, err);
+  }
+
+  @Test
+  void whatIsNoTextIsRefusedAndNotChanged() throws Exception {
+    String word = "\"$(printf 'a\\351')\"";
+    String message = ": 'a\ufffd' is not valid UTF-8\n" + HINT;
+    assertThat(types("C.UTF-8", "tool mosq submit -- echo " + word))
+        .isEqualTo(new Seen(2, "", "mosq" + message));
+    assertThat(types("C.UTF-8", "tool mosrun echo " + word))
+        .isEqualTo(new Seen(125, "", "mosrun" + message));
+    assertThat(node.asked()).isEmpty();
+  }
+
+  /** The mark by which the JVM replaces what it can't read is a letter like others. */
+  @ParameterizedTest
+  @ValueSource(strings = {"C", "C.UTF-8"})
+  void textArrivesAsItWasTypedInEveryLocale(String locale) throws Exception {
+    node.on("POST /jobs", 201, "{\"id\":\"alpha.1\"}");
+    String octal = "\"$(printf 'caf\\303\\251 \\357\\277\\275')\"";
+    assertThat(types(locale, "tool mosq submit -- echo " + octal + " ''"))
+        .isEqualTo(new Seen(0, "alpha.1\n", ""));
+    assertThat(node.asked().getLast().body())
+        .contains("\"command\":[\"echo\",\"caf\u00e9 \ufffd\",\"\"]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"mosq submit -- true, 2", "mosrun true, 125"})
+  void aDirectoryWhoseNameIsNoTextIsRefusedAtOnce(String typed, int status) throws Exception {
+    Seen seen = types("C.UTF-8", "mkdir \"$(printf 'b\\351')\"; cd b*; tool " + typed);
+    assertThat(seen.err())
+        .startsWith(typed.split(" ")[0] + ": cannot find the current directory by its path '")
+        .contains("b\ufffd'\nhint: ");
+    assertThat(seen.status()).isEqualTo(status);
+    assertThat(node.asked()).noneMatch(asked -> asked.line().contains("/jobs"));
+  }
+}

@@ -1,0 +1,144 @@
+package dev.mosey.tools.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.tools.ToolTestBase;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StatusCommandTest extends ToolTestBase {
+  @Test
+  void saysWhyTheQueuesOfAllHomesStand() {
+    String alpha = "{\"home\":\"alpha\",\"summary\":\"2 tasks wait at alpha: alpha.7 is next\"}";
+    String beta = "{\"home\":\"beta\",\"summary\":\"1 task waits at beta: beta.4 is held\"}";
+    node.on(
+        "GET /why",
+        "{\"summary\":\"both\",\"reason\":\"queued\",\"homes\":["
+            + alpha
+            + ","
+            + beta
+            + "],\"incomplete\":[\"gamma\"],\"figures\":{\"waiting\":3}}");
+    assertThat(typist.types("mosq why").out())
+        .isEqualTo(
+            """
+            2 tasks wait at alpha: alpha.7 is next
+            1 task waits at beta: beta.4 is held
+            gamma is unreachable
+            figures: waiting 3
+            """);
+  }
+
+  @Test
+  void ofAFailedArrayItsFirstFailedElementSaysWhy() {
+    node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[]}");
+    node.on(
+        "GET /history?mine=true&limit=20",
+        "{\"items\":[{\"id\":\"alpha.18\",\"job\":\"alpha.18\",\"state\":\"failed\","
+            + "\"command\":[\"sim\"],\"home\":\"alpha\",\"tasks\":{\"done\":97,\"failed\":3},"
+            + "\"submitted\":\"2030-01-01T00:00:00Z\",\"ended\":\"2030-01-01T01:00:00Z\"},"
+            + "{\"id\":\"alpha.17\",\"state\":\"done\",\"command\":[\"true\"]}]}");
+    node.on(
+        "GET /history?elements=true&state=failed%2Clost&home=alpha"
+            + "&since=2030-01-01T00%3A00%3A00Z&until=2030-01-01T01%3A00%3A00.001Z&limit=100",
+        "{\"items\":[{\"id\":\"alpha.19.1\",\"job\":\"alpha.19\",\"task\":1},"
+            + "{\"id\":\"alpha.18.12\",\"job\":\"alpha.18\",\"task\":12},"
+            + "{\"id\":\"alpha.18.7\",\"job\":\"alpha.18\",\"task\":7}]}");
+    node.on(
+        "GET /jobs/alpha.18.7/output?stream=stderr&offset=0&limit=400",
+        200,
+        Map.of(),
+        "no such file\n");
+    assertThat(typist.types("mosq").out())
+        .isEqualTo(
+            """
+            0 running, 0 waiting; 1 of the last 2 finished jobs succeeded
+            alpha.18 failed, 3 of 100 (sim): alpha.18.7: no such file
+            """);
+    assertThat(typist.types("mosq --json").out())
+        .contains("\"element\":\"alpha.18.7\",\"stderr\":\"no such file\"");
+  }
+
+  @Test
+  void whatWentWrongIsCutToATerminalAndWholeInAPipe() {
+    String error = "no such file: " + "x".repeat(100);
+    for (int time = 0; time < 2; time++) {
+      node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[]}");
+      node.on(
+          "GET /history?mine=true&limit=20",
+          "{\"items\":[{\"id\":\"alpha.3\",\"state\":\"failed\",\"command\":[\"sim\"]}]}");
+      node.on(
+          "GET /jobs/alpha.3/output?stream=stderr&offset=0&limit=400", 200, Map.of(), error + "\n");
+    }
+    assertThat(typist.types("mosq").out()).endsWith(error + "\n");
+    assertThat(typist.onTerminal().types("mosq").out().lines().toList().getLast())
+        .hasSize(80)
+        .endsWith("x~");
+  }
+
+  @Test
+  void jobsOnAnUnreachableHostAreCountedAndListed() {
+    node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        """
+        {"items":[{"id":"alpha.3","state":"unknown","host":"gamma","command":["sim"]}]}
+        """);
+    assertThat(typist.types("mosq status").out())
+        .startsWith("0 running, 0 waiting, 1 unknown\n")
+        .containsPattern("alpha.3 +unknown +gamma");
+  }
+
+  @Test
+  void manyHostsAreCountedAndNotNamed() {
+    node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
+    for (int hosts : List.of(5, 6)) {
+      String items =
+          IntStream.rangeClosed(1, hosts)
+              .mapToObj(
+                  n -> "{\"id\":\"a." + n + "\",\"state\":\"running\",\"host\":\"h" + n + "\"}")
+              .collect(Collectors.joining(","));
+      node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[" + items + "]}");
+    }
+    assertThat(typist.types("mosq").out())
+        .startsWith("5 running on h1, h2, h3, h4, h5, 0 waiting\n");
+    assertThat(typist.types("mosq").out()).startsWith("6 running on 6 nodes, 0 waiting\n");
+  }
+
+  @Test
+  void whatIsFrozenIsNotShownAsRunning() {
+    node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "{\"items\":["
+            + "{\"id\":\"alpha.1\",\"state\":\"frozen\",\"host\":\"beta\",\"name\":\"still\"},"
+            + "{\"id\":\"alpha.2\",\"state\":\"frozen\",\"name\":\"packed\"},"
+            + "{\"id\":\"alpha.3\",\"state\":\"running\",\"host\":\"alpha\",\"name\":\"sim\"}]}");
+    assertThat(typist.types("mosq").out().replaceAll(" +", " "))
+        .isEqualTo(
+            """
+            1 running on alpha, 0 waiting, 2 frozen
+            PID STATE HOST TIME DONE LEFT WHAT
+            alpha.1 frozen beta - - - still
+            alpha.2 frozen - - - - packed
+            alpha.3 running alpha - - - sim
+            """);
+    assertThat(typist.types("mosq --json").out()).contains("\"held\":0,\"frozen\":2,");
+  }
+
+  @Test
+  void whereThereIsMoreThanItCountsItSaysSo() {
+    node.on("GET /history?mine=true&limit=20", "{\"items\":[]}");
+    String waiting =
+        IntStream.rangeClosed(1, 500)
+            .mapToObj(n -> "{\"id\":\"a." + n + "\",\"state\":\"waiting\"}")
+            .collect(Collectors.joining(","));
+    node.on(
+        "GET /jobs?mine=true&scope=cluster&limit=500",
+        "{\"items\":[" + waiting + "],\"next\":\"a.500\"}");
+    assertThat(typist.types("mosq").out())
+        .isEqualTo("0 running, 500 waiting (counting the first 500 jobs; 'mosq ls' lists more)\n");
+  }
+}

@@ -1,0 +1,174 @@
+package dev.mosey.tools.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mosey.protocol.job.DirectoryId;
+import dev.mosey.tools.ToolTestBase;
+import dev.mosey.tools.Typist.Seen;
+import dev.mosey.tools.json.JsonText;
+import dev.mosey.tools.json.JsonValue;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the letters of {@code mosrun} ask a node for. */
+class RunRequestTest extends ToolTestBase {
+  private static final String NODES =
+      "{\"items\":[{\"name\":\"alpha\",\"state\":\"up\"},{\"name\":\"beta\",\"state\":\"up\"},"
+          + "{\"name\":\"gamma\",\"state\":\"away\"}]}";
+
+  @BeforeEach
+  void prepareAnswers() {
+    node.on("GET /health", "{\"node\":\"alpha\"}").on("GET /nodes", NODES);
+    // What was asked for is known then, and nothing runs.
+    node.on("POST /jobs", 422, "{\"title\":\"not today\"}");
+  }
+
+  private JsonValue asked(String options) {
+    int before = node.asked().size();
+    Seen seen = typist.types(("mosrun " + options).strip() + " ./sim name");
+    assertThat(seen).isEqualTo(new Seen(125, "", "mosrun: not today\n"));
+    assertThat(node.asked().size()).isGreaterThan(before);
+    return JsonText.parse(node.asked().getLast().body());
+  }
+
+  /** In what the request differs from that of {@code mosrun} without any option. */
+  private String difference(JsonValue plain, String options) {
+    JsonValue.Members difference = new JsonValue.Members();
+    JsonValue asked = asked(options);
+    plain.members().keySet().stream()
+        .filter(name -> !name.equals("cwd_id"))
+        .forEach(name -> assertThat(asked.has(name)).as("%s of %s", name, asked).isTrue());
+    // The id belongs to the submitter's own directory, and is left out for a path on the node.
+    assertThat(asked.has("cwd_id")).isEqualTo(asked.get("cwd").equals(plain.get("cwd")));
+    asked
+        .members()
+        .forEach(
+            (name, value) -> {
+              if (!name.equals("env") && !value.equals(plain.get(name))) {
+                difference.put(name, value);
+              }
+            });
+    return difference.toString();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          -h                    | {"on":["alpha"]}
+          -b                    | {}
+          -r beta               | {"on":["beta"]}
+          -rbeta                | {"on":["beta"]}
+          -j alpha,beta         | {"on":["alpha","beta"]}
+          -F                    | {}
+          -F -r gamma           | {}
+          -F -j beta,gamma      | {"on":["beta","gamma"]}
+          -L                    | {"lock":true}
+          -l                    | {}
+          -q                    | {"attached":{"now":false}}
+          -q7                   | {"priority":7,"attached":{"now":false}}
+          -Q                    | {"attached":{"now":false}}
+          -Q7                   | {"priority":7,"attached":{"now":false}}
+          -P 4                  | {"resources":{"cores":4}}
+          -m 500                | {"resources":{"memory_mb":500}}
+          -P4 -m2G              | {"resources":{"cores":4,"memory_mb":2048}}
+          -J nightly            | {"name":"nightly"}
+          -E                    | {}
+          -E/data               | {"cwd":"/data"}
+          -M                    | {}
+          -M/data               | {"cwd":"/data"}
+          -z                    | {"command":["./sim"]}
+          """)
+  void eachLetterChangesWhatIsAskedFor(String options, String difference) {
+    assertThat(difference(asked(""), options)).isEqualTo(difference);
+  }
+
+  @Test
+  void withoutALetterItStartsAtOnceOnTheBestNodeAndNeverTwice() {
+    JsonValue plain = asked("");
+    assertThat(((JsonValue.Members) plain).put("env", "-"))
+        .hasToString(
+            "{\"command\":[\"./sim\",\"name\"],\"kind\":\"command\",\"env\":\"-\",\"cwd\":\""
+                + directory
+                + "\",\"cwd_id\":\""
+                + DirectoryId.of(directory)
+                + "\",\"move\":\"never\",\"node_loss\":\"fail\",\"attached\":{\"now\":true}}");
+  }
+
+  @Test
+  void aNodeThatIsNotUpIsRefusedUnlessItMayRunAnywhere() {
+    assertThat(typist.types("mosrun -r gamma ./sim"))
+        .isEqualTo(
+            new Seen(
+                125,
+                "",
+                """
+                mosrun: no requested node is up: gamma
+                hint: run 'mosctl status' to list nodes, or add -F to run on any node
+                """));
+    assertThat(node.lines()).doesNotContain("POST /jobs");
+  }
+
+  @Test
+  void aMosrunInsideOfAnotherKeepsItsNameLockAndMemory() {
+    JsonValue plain = asked("");
+    String kept = asked("-L -m 500 -J nightly -q7 -h").get("env").text(RunRequest.OUTER);
+    typist.with(RunRequest.OUTER, kept);
+    assertThat(difference(plain, ""))
+        .isEqualTo("{\"name\":\"nightly\",\"resources\":{\"memory_mb\":500},\"lock\":true}");
+    assertThat(difference(plain, "-l -m 1G -J own"))
+        .isEqualTo("{\"name\":\"own\",\"resources\":{\"memory_mb\":1024}}");
+    // And hands them on to the next.
+    assertThat(asked("").get("env").text(RunRequest.OUTER)).isEqualTo(kept);
+    assertThat(asked("-l").get("env").text(RunRequest.OUTER))
+        .isEqualTo(kept.replace("\n--lock", ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-3", "-10.0.0.5"})
+  void whoNamesANodeAsInMosixIsToldHow(String named) {
+    assertThat(typist.types("mosrun " + named + " ./sim"))
+        .isEqualTo(
+            new Seen(
+                125,
+                "",
+                "mosrun: cannot select a node by number or address: '"
+                    + named
+                    + "'\nhint: use 'mosrun -r NAME'; run 'mosctl whois' to list node names\n"));
+    assertThat(node.asked()).isEmpty();
+  }
+
+  @Test
+  void whoReliesOnCheckpointsIsToldWhereThereAreNone() {
+    assertThat(typist.types("mosrun -A 10 -C file ./sim").err())
+        .isEqualTo(
+            """
+            mosrun: -A and -C have no effect: no eligible node can checkpoint programs;\
+             run 'features NODE' to see why
+            mosrun: not today
+            """);
+  }
+
+  @Test
+  void whatMustRunWhereNothingCanBePackedRunsThereWithoutCheckpoints() {
+    node.on("GET /nodes", NODES.replace("\"alpha\",", "\"alpha\",\"labels\":[\"live\"],"));
+    asked("-r beta"); // takes the answer without labels
+    assertThat(typist.types("mosrun -A 10 -r beta ./sim").err()).contains("-A has no effect");
+    assertThat(JsonText.parse(node.asked().getLast().body()).text("move")).isEqualTo("never");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 600", "0.5, 30", "90s, 90"})
+  void whatIsCheckpointedIsAJobThatMovesLiveAndOutlivesItsHost(String every, int seconds) {
+    node.on("GET /nodes", NODES.replace("\"up\"", "\"up\",\"labels\":[\"live\"]"));
+    asked("-r beta"); // takes the answer without labels
+    JsonValue asked = asked("-A " + every + " -C state");
+    assertThat(asked.text("move")).isEqualTo("live");
+    assertThat(asked.number("checkpoint_seconds")).isEqualTo(seconds);
+    assertThat(asked.members()).doesNotContainKeys("attached", "node_loss");
+    assertThat(directory.resolve("state.1")).as("the file of what was refused").doesNotExist();
+  }
+}

@@ -7,30 +7,34 @@ import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
 /**
- * Whether a program has ended well, and why not. Hosts and homes ask here, and nobody decides it
- * for himself.
+ * Classifies a program's exit as a success or a failure. Hosts and homes both use this class, so
+ * they always agree.
  *
- * <p>A program has ended well when it has ended by itself with status 0. Who was ended by a node (a
- * limit, a cancel, a shutdown, a lease) has not ended by itself, whatever status it chose when it
- * was asked to: it may have done half of its work. Then its status is that of the signal.
+ * <p>A program succeeded if it exited on its own with status 0. A program that a node terminated
+ * (for a limit, cancellation, shutdown or expired lease) may have done only part of its work, so it
+ * never counts as successful. If such a program returns 0, its status is reported as that of
+ * SIGTERM.
  */
 public enum ExitClassifier {
-  /** It has done its work. */
+  /** The program exited on its own with status 0. */
   GOOD,
-  /** It has not. */
+  /** The program failed or was terminated. */
   BAD,
   /**
-   * It has not, through no fault that is known to be its own: it may do so elsewhere, or the next
-   * time, from its last checkpoint.
+   * The program ran out of memory or exited instead of checkpointing. A retry from the last
+   * checkpoint may succeed, possibly on another node.
    */
   UNLUCKY;
 
   private static final int SIGTERM = 15;
 
-  /** What Mosey itself says when a program has done its part and its files can't be had. */
+  /**
+   * The exit code that Mosey reports when the program succeeded but required result files are
+   * missing.
+   */
   private static final int OWN_FAILURE = 125;
 
-  /** What an exit that hosts and homes have told each other is worth. */
+  /** Classifies an exit as reported by a host. */
   public static ExitClassifier of(Exit exit) {
     if (exit.cause() == Cause.OUT_OF_MEMORY || exit.cause() == Cause.NOT_SAVED) {
       return UNLUCKY;
@@ -39,11 +43,11 @@ public enum ExitClassifier {
   }
 
   /**
-   * What a host says of a body that has ended.
+   * Returns the exit that a host reports for a finished workload.
    *
-   * @param exit as the kernel has it
-   * @param itself whether it is certain that it ended by itself, before any wish of its host came
-   * @param asked why its host wished it to end; null when it did not
+   * @param exit the status from the kernel
+   * @param itself true if the workload is known to have exited before the host asked it to stop
+   * @param asked why the host asked the workload to stop, or null if it did not
    */
   public static Exit said(Exit exit, boolean itself, Reason asked) {
     return asked == null || itself
@@ -52,8 +56,8 @@ public enum ExitClassifier {
   }
 
   /**
-   * As users see it: 0 only for who has ended well. Hosts of an older version pass on the status
-   * that a program gave when they ended it.
+   * Returns the exit as shown to users, with status 0 only on success. Older hosts report the
+   * program's own status even when they terminated it.
    */
   public static Exit shown(Exit exit) {
     boolean untrue = exit.shellStatus() == 0 && of(exit) != GOOD;
@@ -64,7 +68,10 @@ public enum ExitClassifier {
     return unmatched.isEmpty() ? exit : exit.withReason(ExitReasons.outputMissing(unmatched));
   }
 
-  /** The same, when its user has asked for files without which it has not done its work. */
+  /**
+   * Turns a successful exit into a failure if result files are missing. Used for jobs that require
+   * those files.
+   */
   public static Exit withFiles(Exit exit) {
     return of(exit) == GOOD && exit.lacksFiles()
         ? Exit.code(OWN_FAILURE).withReason(exit.reason())

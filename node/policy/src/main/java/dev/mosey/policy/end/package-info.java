@@ -1,2 +1,2 @@
-/** What the end of a program is worth. Pure. */
+/** Classifies program exits as successes or failures. */
 package dev.mosey.policy.end;

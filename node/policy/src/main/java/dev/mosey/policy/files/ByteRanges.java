@@ -3,7 +3,10 @@ package dev.mosey.policy.files;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The byte ranges that one lock owner holds in one file, as {@code fcntl} merges and cuts them. */
+/**
+ * The byte ranges that one lock owner holds in one file. Ranges are replaced and split as by {@code
+ * fcntl}.
+ */
 public final class ByteRanges {
   /**
    * A locked range.

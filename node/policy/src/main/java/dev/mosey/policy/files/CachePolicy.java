@@ -1,6 +1,6 @@
 package dev.mosey.policy.files;
 
-/** Decides how long a host may rely on what it has cached of the home's files. */
+/** Decides how long a host may use cached data and metadata of the home's files. */
 public final class CachePolicy {
   /** Without inotify, cached names and attributes are used for this long. */
   public static final long UNWATCHED_LIFETIME_MILLIS = 1_000;
@@ -39,9 +39,9 @@ public final class CachePolicy {
   }
 
   /**
-   * Returns whether an answer of the home may still be used.
+   * Returns whether a cached response from the home may still be used.
    *
-   * @param fetchedMillis when it arrived
+   * @param fetchedMillis when the response arrived
    * @param barrierMillis when a task last started or acquired a lock
    */
   public static boolean isFresh(

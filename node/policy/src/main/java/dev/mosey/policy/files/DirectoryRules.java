@@ -15,14 +15,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Decides which jobs need the submitter's working directory, and words the outcome for users. */
+/** Decides which jobs need the submitter's working directory, and formats the outcome for users. */
 public final class DirectoryRules {
   /** Bounds the size of a job record. Nodes beyond this number are checked when a task arrives. */
   static final int RECORDED_NODES_MAX = 64;
 
   private static final int NAMED_NODES_MAX = 4;
 
-  /** Every machine has these directories, and nobody expects them to be shared. */
+  /** Every machine has its own copy of these directories, so they are not expected to be shared. */
   private static final Set<String> NODE_LOCAL = Set.of("/", "/tmp", "/var/tmp");
 
   private DirectoryRules() {}
@@ -50,7 +50,7 @@ public final class DirectoryRules {
    * Records the verdicts of a check for a job. Undetermined nodes are left for a later check.
    *
    * @param exports null if the job has none
-   * @param cannotMount tells why a node cannot mount the exports, or null
+   * @param cannotMount returns why a node cannot mount the exports, or null
    */
   public static DirectoryOrigin origin(
       NodeName node,
@@ -92,7 +92,7 @@ public final class DirectoryRules {
     return found == null ? null : obstacle(found.verdict(), origin, found.cannotMount());
   }
 
-  /** Words the reason why a node cannot mount a job's exports. */
+  /** Formats the reason why a node cannot mount a job's exports. */
   public static String cannotMount(DirectoryOrigin origin, String reason) {
     return "cannot mount the files of " + origin.node() + ": " + reason;
   }
@@ -117,9 +117,7 @@ public final class DirectoryRules {
     };
   }
 
-  /**
-   * Returns the line that tells the user that the directory keeps a job on one node, if it does.
-   */
+  /** Returns a notice for the user if the working directory restricts the job to one node. */
   public static Optional<String> confinement(JobSpec spec) {
     DirectoryOrigin origin = spec.origin();
     if (origin == null || !origin.sharedWith().isEmpty() || origin.mountingNodes() > 0) {

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** Decides what a job exports, and which hosts mount it. */
 public final class ExportRules {
-  /** The most directories that one job can name. */
+  /** The maximum number of directories that one job can export explicitly. */
   public static final int NAMED_MAX = 16;
 
   /** These trees are never exported, so a task always uses the host's copies. */
@@ -40,7 +40,7 @@ public final class ExportRules {
   }
 
   /**
-   * Returns the absolute paths that stay on the home.
+   * Returns the absolute paths that are hidden from hosts.
    *
    * @param setting absolute paths, and paths relative to the home directory
    */

@@ -12,7 +12,7 @@ public enum FilesMode {
   /**
    * Parses the value of the option or setting.
    *
-   * @throws IllegalArgumentException for any other word
+   * @throws IllegalArgumentException if the value is not a known mode
    */
   public static FilesMode parse(String word) {
     return switch (word) {

@@ -12,10 +12,10 @@ public final class WaitShare {
   private boolean isMostlyWaiting;
 
   /**
-   * Takes a report of the task's mount.
+   * Records a sample from the task's mount.
    *
-   * @param waitedMillis the time of all requests that have been answered
-   * @param blockedMillis the age of the oldest one that has not
+   * @param waitedMillis the total duration of all completed requests
+   * @param blockedMillis the age of the oldest outstanding request
    */
   public void add(long waitedMillis, long blockedMillis, long nowMillis) {
     boolean isVoid = startMillis == Long.MIN_VALUE || blockedMillis >= OUTAGE_MILLIS;
@@ -27,7 +27,7 @@ public final class WaitShare {
     }
   }
 
-  /** Returns whether it waited for more than half of the last complete window. */
+  /** Returns whether the task waited for more than half of the last complete window. */
   public boolean isMostlyWaiting() {
     return isMostlyWaiting;
   }

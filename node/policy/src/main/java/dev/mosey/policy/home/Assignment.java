@@ -5,11 +5,11 @@ import dev.mosey.protocol.id.HostId;
 import java.util.List;
 
 /**
- * A match of waiting tasks and a host.
+ * Assigns pending tasks of one job to a host.
  *
- * @param job the job's number at this home
- * @param tasks which of its tasks, by position
- * @param host who is to run them
+ * @param job the job number at this home
+ * @param tasks the task positions
+ * @param host the host that will run the tasks
  */
 public record Assignment(long job, List<Run> tasks, HostId host) {
   /** Copies the list. */
@@ -17,7 +17,7 @@ public record Assignment(long job, List<Run> tasks, HostId host) {
     tasks = List.copyOf(tasks);
   }
 
-  /** How many tasks. */
+  /** Returns the number of tasks. */
   public int size() {
     return tasks.stream().mapToInt(Run::size).sum();
   }

@@ -1,44 +1,45 @@
 package dev.mosey.policy.home;
 
 /**
- * What is known of books that come from a backup: they are older than the last that were written.
- * What they say to wait may run, and what they say to run somewhere may have been moved on; until
- * every lease that the lost books can have granted is over. And all numbers go on above what
- * anybody may remember of the lost books.
+ * Describes job records that were restored from a backup and are therefore out of date.
  *
- * @param jobsBelow jobs with lower numbers were in the backup; 0 when the books come from none
- * @param jobsFrom the lowest number of a job that was submitted since
- * @param leastIncarnation the lowest that such a job has been given since
+ * <p>Until every lease that the lost records may have granted has expired, a task recorded as
+ * pending may be running, and a task recorded as running may have migrated. Job and attempt numbers
+ * skip ahead so that they cannot collide with numbers issued after the backup.
+ *
+ * @param jobsBelow jobs with lower numbers were in the backup; 0 if no backup was restored
+ * @param jobsFrom the first job number issued after the restore
+ * @param leastIncarnation the lowest attempt number that a restored job is given after the restore
  */
 public record BackupRecovery(long jobsBelow, long jobsFrom, int leastIncarnation) {
 
-  /** Not from a backup. */
+  /** The value for job records that were never restored from a backup. */
   public static final BackupRecovery NOTHING = new BackupRecovery(0, 0, 0);
 
-  /** Whether the books come from a backup at all. */
+  /** True if the job records were restored from a backup. */
   boolean exists() {
     return jobsBelow > 0;
   }
 
-  /** Whether the number is none that these books have given out. */
+  /** True if the job number lies in the gap that the restore skipped. */
   boolean skipped(long job) {
     return job >= jobsBelow && job < jobsFrom;
   }
 
-  /** Whether the job was in the backup. */
+  /** True if the job was in the backup. */
   boolean has(long job) {
     return job < jobsBelow;
   }
 
   /**
-   * Whether only the backup says what became of this incarnation: the lost books may have given out
-   * later ones.
+   * True if the attempt is known only from the backup, so the lost records may have started later
+   * attempts.
    */
   boolean has(long job, int incarnation) {
     return has(job) && incarnation < leastIncarnation;
   }
 
-  /** The incarnation that is to come after this one. */
+  /** Returns the attempt number that follows the given one. */
   int next(long job, int incarnation) {
     return has(job) ? Math.max(leastIncarnation, incarnation + 1) : incarnation + 1;
   }

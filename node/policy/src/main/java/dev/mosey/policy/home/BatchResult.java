@@ -6,11 +6,12 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What a batch of commands led to: one journal record, then the answers, then the effects.
+ * The result of a command batch. The caller writes the events, then sends the replies, then
+ * executes the effects.
  *
- * @param events to be journalled and synced as one record; already applied in memory
- * @param replies one for each command of the batch, in its order; null where nobody waits
- * @param effects to be executed after the sync
+ * @param events the events to write and sync as one journal record; already applied in memory
+ * @param replies one reply per command, in order; null for a command that expects none
+ * @param effects the effects to execute after the sync
  */
 public record BatchResult(
     List<BooksEvent> events, List<BooksReply> replies, List<HomeEffect> effects) {

@@ -25,16 +25,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * What a home knows durably: every job that has not ended, and the {@value #ENDED_KEPT} that ended
- * last, for retries and for those that depend on them. Changed by {@link #apply} alone. Beside what
- * is journalled there are indexes, derived from it: the queue, who hangs on whom, what is where.
+ * The durable job records of a home: all unfinished jobs, plus the {@value #ENDED_KEPT} most
+ * recently finished ones for retries and dependencies. Only {@link #apply} changes the records. The
+ * queue and the indexes of dependencies and placements are derived from them.
  *
- * <p>Not safe for threads.
+ * <p>Not thread-safe.
  */
 public final class Books {
   /**
-   * How many ended jobs are kept. Part of the format: a journal must give the same books whatever
-   * the configuration, so this is none.
+   * The number of finished jobs to retain. Not configurable, because replaying a journal must
+   * produce the same state under any configuration.
    */
   public static final int ENDED_KEPT = 1_000;
 
@@ -57,14 +57,14 @@ public final class Books {
   private final BooksIndex index;
   private LostNodes lost = new LostNodes();
 
-  /** Empty books, not opened yet. */
+  /** Creates empty job records that have not been opened yet. */
   public Books(NodeName home, BooksLimits limits) {
     this.home = home;
     this.limits = limits;
     this.index = new BooksIndex(home, limits);
   }
 
-  /** The books as they were when the snapshot was taken. */
+  /** Restores the job records from a snapshot. */
   public static Books restore(BooksSnapshot snapshot, BooksLimits limits) {
     Books books = new Books(snapshot.home(), limits);
     books.storeId = snapshot.storeId();
@@ -82,7 +82,7 @@ public final class Books {
     return books;
   }
 
-  /** What is to be written down; shares nothing with these books. */
+  /** Returns a snapshot that shares no mutable state with this object. */
   public BooksSnapshot snapshot() {
     return new BooksSnapshot(
         home,
@@ -101,17 +101,17 @@ public final class Books {
         fromBackup);
   }
 
-  /** What users have used: written down beside the snapshot. */
+  /** Returns the fair-share usage of each user, which is stored alongside the snapshot. */
   public List<BooksSnapshot.UsedPart> used() {
     return index.usage().parts();
   }
 
-  /** Takes what was written down of it; after {@link #restore}. */
+  /** Restores the fair-share usage. Call this after {@link #restore}. */
   public void restoreUsed(List<BooksSnapshot.UsedPart> parts) {
     index.usage().restore(parts);
   }
 
-  /** Independent books with the same content. */
+  /** Returns a deep copy. */
   public Books copy() {
     Books copy = new Books(home, limits);
     copy.storeId = storeId;
@@ -132,35 +132,36 @@ public final class Books {
   }
 
   /**
-   * What a command leads to. Reads only: neither the books nor the links change.
+   * Returns the events and the reply for a command, without changing any state.
    *
-   * @param links what was heard of hosts since the opening; a report must have been noted there
+   * @param links the in-memory host state; a host report must already be recorded there
    */
   public Decision decide(BooksCommand command, HomeLinks links, ClockReading now) {
     return new HomeCommands(this, links, now).decide(command);
   }
 
   /**
-   * From now on {@code witness} sees each event before it is applied, while the books still have
-   * all that the event may make them forget. It must only read.
+   * Sets a listener that sees each event before it is applied, while any data that the event
+   * removes is still present. The listener must not modify the job records.
    */
   public void witness(Consumer<BooksEvent> witness) {
     this.witness = witness;
   }
 
-  /** Lets in what has waited for its time: no event says that it has come. */
+  /** Makes tasks eligible whose begin time or retry delay has passed. No event records this. */
   public void timeIs(long epochMillis) {
     index.timeIs(epochMillis);
   }
 
-  /** Takes an event that was decided now or is read from the journal. */
+  /** Applies a new event, or one that is replayed from the journal. */
   public void apply(BooksEvent event) {
     witness.accept(event);
     index.at(event);
     switch (event) {
       case BooksEvent.Opened e -> {
         if (opening > 0) {
-          // Its own node may have died. When it was only restarted, little is lost by the note.
+          // The home's own node may have crashed. Recording a loss after a clean restart does
+          // little harm.
           lost.note(home, e.at());
         }
         storeId = e.storeId();
@@ -250,7 +251,10 @@ public final class Books {
         });
   }
 
-  /** These tasks, as far as they deviate; {@code whole} for null, which means all. */
+  /**
+   * Updates the given tasks that have individual state. If {@code tasks} is null, applies {@code
+   * whole} to the job instead.
+   */
   private void onElements(long number, List<Run> tasks, JobChange whole, ElementChange part) {
     onJob(
         number,
@@ -306,7 +310,8 @@ public final class Books {
     index.hangOn(job);
   }
 
-  // Ended jobs on which somebody still hangs are kept until those are settled.
+  // Evicts the oldest finished jobs beyond the limit, except those that still have unresolved
+  // dependents.
   private void dropOldest() {
     int tooMany = ended.size() - ENDED_KEPT;
     Iterator<Long> oldest = ended.iterator();
@@ -328,7 +333,7 @@ public final class Books {
     TaskState of(TaskState element);
   }
 
-  /** An event about a job that is not known any more changes nothing. */
+  /** Updates a job and its index entries. Does nothing if the job is no longer known. */
   private void onJob(long number, JobChange change) {
     Job job = jobs.get(number);
     if (job == null) {
@@ -361,19 +366,17 @@ public final class Books {
     index.enter(job);
   }
 
-  /**
-   * Called when what was unsettled has been looked at; it comes back when its dependencies change.
-   */
+  /** Marks the dependencies of these jobs as checked until they next change. */
   void looked(Collection<Long> numbers) {
     index.unsettled().removeAll(numbers);
   }
 
-  /** Something is known of a job on which others may hang. */
+  /** Schedules a dependency check for the jobs that depend on this one. */
   void stir(JobId job) {
     index.stir(job);
   }
 
-  /** Jobs whose dependencies may have changed; not to be changed. */
+  /** Returns the jobs whose dependencies must be checked. Callers must not modify the set. */
   Set<Long> unsettled() {
     return index.unsettled();
   }
@@ -390,50 +393,51 @@ public final class Books {
     return lastRank;
   }
 
-  /** The tasks that are with a node, whatever its session. */
+  /** Returns the tasks placed on a node, in any of its sessions. */
   Set<TaskKey> placedAt(NodeName node) {
     return index.placedAt(node);
   }
 
-  /** The nodes that have a task of this home. */
+  /** Returns the nodes on which tasks of this home are placed. */
   public Set<NodeName> hosts() {
     return index.hosts();
   }
 
-  /** Whose books these are. */
+  /** Returns the home that owns these job records. */
   public NodeName home() {
     return home;
   }
 
-  /** Their identity since the last opening. */
+  /** Returns the ID under which the job records were last opened. */
   public BooksId id() {
     return new BooksId(home, storeId, epoch, opening);
   }
 
-  /** The drawn identity of the store; null before the first opening. */
+  /** Returns the store's random ID, or null if the job records have never been opened. */
   public String storeId() {
     return storeId;
   }
 
-  /** Who opened them last, or null. */
+  /** Returns the daemon that last opened the job records, or null. */
   public HostId openedBy() {
     return openedBy;
   }
 
-  /** The bounds. */
+  /** Returns the configured limits. */
   public BooksLimits limits() {
     return limits;
   }
 
-  /** Every job that is known, by number. */
+  /** Returns all known jobs, ordered by number. */
   public Collection<Job> jobs() {
     return Collections.unmodifiableCollection(jobs.values());
   }
 
   /**
-   * What has not ended, in the order of lists. A page costs no more than what it looks at.
+   * Streams the unfinished jobs in list order. The stream is lazy, so a page costs only the jobs
+   * that it visits.
    *
-   * @param after where to begin, behind it, or null
+   * @param after the exclusive starting point, or null to start at the beginning
    */
   public Stream<Job> listed(ListSortKey after) {
     NavigableSet<ListSortKey> all = index.listed(jobs.values());
@@ -441,21 +445,21 @@ public final class Books {
   }
 
   /**
-   * What has not ended, the newest first.
+   * Streams the unfinished jobs, newest first.
    *
-   * @param before a number that is above all that are wanted
+   * @param before the exclusive upper bound on job numbers
    */
   public Stream<Job> newest(long before) {
     return jobs.headMap(before, false).descendingMap().values().stream()
         .filter(job -> !job.isEnded());
   }
 
-  /** The job of this number, or null when it never was or ended long ago. */
+  /** Returns the job, or null if it never existed or has been evicted. */
   public Job job(long number) {
     return jobs.get(number);
   }
 
-  /** The job that this key named, or null. */
+  /** Returns the job that was submitted with this idempotency key, or null. */
   public JobId jobOfKey(String key) {
     Long number = key == null ? null : keys.get(key);
     return number == null ? null : new JobId(home, number);
@@ -465,44 +469,49 @@ public final class Books {
     return fromBackup;
   }
 
-  /** What users call the last: the newest that only looks after another is not meant. 0: none. */
+  /**
+   * Returns the number of the latest job, or 0 if there is none. Ignores attached commands that
+   * only run alongside another job.
+   */
   public long newestJob() {
     return newestJob;
   }
 
-  /** The number that the next job will have: whoever is lower was given out. */
+  /** Returns the number that the next submitted job will get. */
   public long nextJob() {
     return nextJob;
   }
 
-  /** Tasks in the queue, held ones and those that wait for something among them. */
+  /** Returns the number of pending tasks, including held and blocked ones. */
   public long waitingTasks() {
     return index.waitingTasks();
   }
 
-  /** Tasks that have not ended. */
+  /** Returns the number of unfinished tasks. */
   public long liveTasks() {
     return index.liveTasks();
   }
 
-  /** Jobs of which a task has not ended. */
+  /** Returns the number of jobs with at least one unfinished task. */
   public int liveJobs() {
     return jobs.size() - ended.size();
   }
 
-  /** The task that this process is, or null when its job is not known or has no such task. */
+  /**
+   * Converts a process ID to a task key. Returns null if the job is unknown or has no such task.
+   */
   public TaskKey taskOf(ProcessId id) {
     Job job = id.home().equals(home) ? jobs.get(id.job()) : null;
     int position = job == null ? -1 : job.positionOf(id.task());
     return position < 0 ? null : new TaskKey(id.job(), position);
   }
 
-  /** The process that this task is; the job must be known. */
+  /** Converts a task key to a process ID. The job must exist. */
   public ProcessId processOf(TaskKey task) {
     return new ProcessId(home, task.job(), jobs.get(task.job()).indexOf(task.position()));
   }
 
-  /** The task if it deviates from its job, else null. */
+  /** Returns the task's individual state, or null if it has none. */
   public TaskState elementOf(TaskKey task) {
     Job job = jobs.get(task.job());
     return job == null ? null : job.element(task.position());
@@ -512,7 +521,9 @@ public final class Books {
     return lost;
   }
 
-  /** Blobs that known jobs and images kept here need: no other may be thrown away safely. */
+  /**
+   * Returns the blobs that known jobs and their images refer to. These blobs must not be deleted.
+   */
   public Set<Blob> blobsNeeded() {
     Set<Blob> result = new HashSet<>();
     for (Job job : jobs.values()) {

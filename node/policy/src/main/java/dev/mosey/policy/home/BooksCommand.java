@@ -14,105 +14,105 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What can be asked of a home. Jobs are named by their number at this home, tasks by their position
- * in the job (0 to size - 1); {@code tasks} null means all of the job.
+ * A command to a home. Jobs are identified by their number at this home, and tasks by their
+ * zero-based position in the job. A null {@code tasks} selects all tasks.
  */
 public sealed interface BooksCommand {
   /**
-   * First of all after a recovery: opens the books.
+   * Opens the job records. Must be the first command after recovery.
    *
-   * @param by the node that opens them, in its present session; its own guests need no lease
-   * @param storeId drawn with the data directory; another one than before raises the epoch
-   * @param newEpoch whether they were restored, replaced or taken over: then the epoch is raised to
-   *     the time in seconds at least, so that no two restores of one backup share one
-   * @param fromBackup whether they are older than the last that were written: then ids and
-   *     incarnations go on far above them
+   * @param by the opening node and its session; tasks on that node normally need no lease
+   * @param storeId generated with the data directory; a changed ID increments the epoch
+   * @param newEpoch true after a restore, replacement or takeover. The epoch is then raised to at
+   *     least the current time in seconds, so that two restores of one backup get different epochs
+   * @param fromBackup true if the records are out of date, so job and attempt numbers must skip
+   *     ahead
    */
   record Open(HostId by, String storeId, boolean newEpoch, boolean fromBackup)
       implements BooksCommand {
-    /** Of books that are the last that were written. */
+    /** Opens job records that are up to date. */
     public Open(HostId by, String storeId, boolean newEpoch) {
       this(by, storeId, newEpoch, false);
     }
   }
 
   /**
-   * Takes a job in; answered {@link BooksReply.Accepted}.
+   * Submits a job. The reply is {@link BooksReply.Accepted}.
    *
    * @param key the submitter's idempotency key, or null
-   * @param held whether it waits until released
+   * @param held whether the job is held until released
    */
   record Submit(String key, JobSpec spec, boolean held) implements BooksCommand {}
 
   /**
-   * The user does not want these tasks any more.
+   * Cancels tasks.
    *
-   * @param waitingOnly whether what is with a host stays as it is
+   * @param waitingOnly true to cancel only pending tasks
    */
   record Cancel(long job, List<Run> tasks, String user, boolean waitingOnly)
       implements BooksCommand {
-    /** All of them. */
+    /** Cancels both pending and running tasks. */
     public Cancel(long job, List<Run> tasks, String user) {
       this(job, tasks, user, false);
     }
   }
 
-  /** It waits until released; what runs runs on. */
+  /** Holds a job's pending tasks until released. Running tasks continue. */
   record Hold(long job) implements BooksCommand {}
 
-  /** It may start again. */
+  /** Releases a held job. */
   record Release(long job) implements BooksCommand {}
 
-  /** Another priority: lower = sooner. */
+  /** Changes a job's priority. Lower values start sooner. */
   record Prioritise(long job, int priority) implements BooksCommand {}
 
-  /** To the front of its priority. */
+  /** Moves a job ahead of all others with the same priority. */
   record Advance(long job) implements BooksCommand {}
 
-  /** To the end of its priority. */
+  /** Moves a job behind all others with the same priority. */
   record Retard(long job) implements BooksCommand {}
 
-  /** Starts it now, whatever the load: urgent, released, and its time has come. */
+  /** Starts a job immediately, regardless of load, holds and begin time. */
   record RunNow(long job) implements BooksCommand {}
 
   /**
-   * What has ended waits again.
+   * Requeues finished tasks.
    *
-   * @param failedOnly only what failed or was lost
-   * @param running what runs, too: it is ended first
+   * @param failedOnly true to requeue only failed and lost tasks
+   * @param running true to also terminate and requeue running tasks
    */
   record Retry(long job, List<Run> tasks, boolean failedOnly, boolean running)
       implements BooksCommand {
-    /** What runs runs on. */
+    /** Creates a retry that leaves running tasks alone. */
     public Retry(long job, List<Run> tasks, boolean failedOnly) {
       this(job, tasks, failedOnly, false);
     }
   }
 
   /**
-   * Delivers a signal to running tasks.
+   * Sends a signal to running tasks.
    *
-   * @param request unique per wish: repeated orders signal once
+   * @param request a unique ID with which hosts deduplicate repeated orders
    */
   record Signal(long job, List<Run> tasks, int signal, String request) implements BooksCommand {}
 
   /**
-   * Running tasks are packed and wait, frozen, until {@link Thaw}; those that can't be packed stand
-   * still where they are.
+   * Checkpoints running tasks and keeps them frozen until {@link Thaw}. Tasks that cannot be
+   * checkpointed are suspended in place.
    */
   record Freeze(long job, List<Run> tasks) implements BooksCommand {}
 
-  /** Frozen tasks go on, those that were packed as soon as a host has room. */
+  /** Resumes frozen tasks. Checkpointed tasks resume as soon as a host has capacity. */
   record Thaw(long job, List<Run> tasks) implements BooksCommand {}
 
   /**
-   * Asks the hosts of running tasks for a checkpoint now.
+   * Requests an immediate checkpoint of running tasks.
    *
-   * @param request unique per wish: repeated orders save once
+   * @param request a unique ID with which hosts deduplicate repeated orders
    */
   record Save(long job, List<Run> tasks, String request) implements BooksCommand {}
 
-  /** Gives waiting tasks to hosts; answered {@link BooksReply.Placed}. */
+  /** Places pending tasks on hosts. The reply is {@link BooksReply.Placed}. */
   record Place(List<Assignment> assignments) implements BooksCommand {
     /** Copies the list. */
     public Place {
@@ -121,15 +121,14 @@ public sealed interface BooksCommand {
   }
 
   /**
-   * No node of the cluster can restore the images of these waiting tasks, because of its CPU or its
-   * C library. After an hour of that, the tasks give their images up.
+   * Reports that no node has a CPU and C library that can restore the images of these pending
+   * tasks. The images are discarded once the tasks have waited for an hour.
    */
   record NoHostFitsImage(long job, List<Run> tasks, String why) implements BooksCommand {}
 
   /**
-   * These are all nodes on which the job could run at all; when each of them has said for good that
-   * it lacks the command, what waits of it fails with 127 (126 when it is there but not
-   * executable).
+   * Lists all nodes that are eligible for a job. If every one has refused the command, the pending
+   * tasks fail with exit code 127 (not found) or 126 (not executable).
    */
   record NoHostLeft(long job, Set<NodeName> candidates) implements BooksCommand {
     /** Copies the set. */
@@ -138,56 +137,56 @@ public sealed interface BooksCommand {
     }
   }
 
-  /** A host's report has come in. */
+  /** Delivers a report from a host. */
   record HostReport(Report report) implements BooksCommand {}
 
   /**
-   * An image was fetched, checked and synced at this home.
+   * Reports that an image was fetched, verified and synced at this home.
    *
-   * @param incarnation that packed it
-   * @param image as it is here now: {@code at} is this home
+   * @param incarnation the attempt that created the image
+   * @param image the local copy, whose {@code at} is this home
    */
   record ImageKept(ProcessId process, int incarnation, Image image) implements BooksCommand {}
 
-  /** An image could not be fetched this time. */
+  /** Reports that fetching an image failed. The fetch may be retried. */
   record ImageNotKept(ProcessId process, int incarnation, String why) implements BooksCommand {}
 
   /**
-   * An image that was kept at this home can't be read any more; it was thrown away.
+   * Reports that an image stored at this home was unreadable and has been deleted.
    *
-   * @param why one line
+   * @param why a one-line description of the error
    */
   record ImageDamaged(ProcessId process, Blob image, String why) implements BooksCommand {}
 
   /**
-   * Something that a job names, and without which it can't begin, can't be read any more at this
-   * home; it was thrown away.
+   * Reports that a blob which the job needs to start was unreadable at this home and has been
+   * deleted.
    */
   record InputLost(long job, Blob blob) implements BooksCommand {}
 
   /**
-   * What a task leaves was brought to where its user wants it.
+   * Reports that the delivery of a task's output and result files has finished.
    *
-   * @param failure what could not be, and why, in one line; or null
-   * @param files whether what it has left behind is there
+   * @param failure a one-line description of the error, or null on success
+   * @param files whether the result files were delivered
    */
   record Delivered(ProcessId process, int incarnation, String failure, boolean files)
       implements BooksCommand {}
 
-  /** The operator's word that nothing runs on this node any more: {@code mosctl forget}. */
+  /** Declares that nothing runs on the node any more ({@code mosctl forget}). */
   record Forget(NodeName node) implements BooksCommand {}
 
-  /** The operator's word that this host is in order: it is left out no longer. */
+  /** Resets a host's circuit breaker at the operator's request. */
   record Trust(NodeName node) implements BooksCommand {}
 
   /**
-   * What became of a job on which others wait, at another home or in the history here. Repeated
-   * with more until all its tasks are named; with neither when it is not known anywhere: what hangs
-   * on it is cancelled.
+   * Reports the outcome of a dependency, obtained from another home or from the local history. Sent
+   * repeatedly until it covers all tasks. If both lists are empty, the job is unknown, and
+   * dependents that require its success are cancelled.
    *
-   * @param array its indices, or null for one task
-   * @param ok positions that ended well
-   * @param bad positions that ended otherwise
+   * @param array the job's array indices, or null for a single task
+   * @param ok the positions of the successful tasks
+   * @param bad the positions of the tasks that finished unsuccessfully
    */
   record DependencyEnded(JobId job, ArraySpec array, List<Run> ok, List<Run> bad)
       implements BooksCommand {
@@ -198,6 +197,6 @@ public sealed interface BooksCommand {
     }
   }
 
-  /** Time has passed; about once a second. */
+  /** The periodic timer, sent about once per second. */
   record Tick() implements BooksCommand {}
 }

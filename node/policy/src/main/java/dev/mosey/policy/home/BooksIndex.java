@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * What follows from the jobs and is kept so that no command looks at all of them: the queue, what
- * is where, who hangs on whom, and the sums.
+ * Indexes derived from the jobs, so that no command has to scan them all: the queue, tasks by host,
+ * dependents and totals.
  */
 final class BooksIndex {
   private final NodeName home;
@@ -35,13 +35,12 @@ final class BooksIndex {
   private final ImmediateStarts firstStarts;
   private final FairShareUsage usage;
   private final UserLoads userLoads;
-  private TreeSet<ListSortKey>
-      listed; // null until somebody asks for a list: a home itself never does
+  private TreeSet<ListSortKey> listed; // Built lazily, because only readers list jobs.
   private long atMillis;
   private long waitingTasks;
   private long liveTasks;
 
-  /** A task that may not start before its time. */
+  /** A task that must not start before {@code untilMillis}. */
   private record Rest(long untilMillis, Job job, int position) {}
 
   BooksIndex(NodeName home, BooksLimits limits) {
@@ -51,7 +50,7 @@ final class BooksIndex {
     this.userLoads = new UserLoads(limits.users());
   }
 
-  /** An event is applied: what follows from it happens when that did. */
+  /** Sets the time used for usage accounting to that of the event being applied. */
   void at(BooksEvent event) {
     if (event instanceof BooksEvent.Placed placed) {
       atMillis = placed.at();
@@ -66,12 +65,12 @@ final class BooksIndex {
     }
   }
 
-  /** What users have used; only to read. */
+  /** Returns the fair-share usage. Callers must not modify it. */
   FairShareUsage usage() {
     return usage;
   }
 
-  /** What users have and want now; only to read. */
+  /** Returns the current load and demand of each user. Callers must not modify them. */
   UserLoads userLoads() {
     return userLoads;
   }
@@ -80,7 +79,7 @@ final class BooksIndex {
     usage.change(job.spec().user(), sign * Loads.demand(job.spec().resources()), atMillis);
   }
 
-  /** A job that is new here. */
+  /** Adds a job to all indexes. */
   void enter(Job job) {
     count(job, 1);
     queue.update(job);
@@ -89,7 +88,7 @@ final class BooksIndex {
     hangOn(job);
   }
 
-  /** To be called before a job is changed. */
+  /** Must be called before a job is modified. */
   void before(Job job) {
     count(job, -1);
     if (listed != null) {
@@ -97,7 +96,7 @@ final class BooksIndex {
     }
   }
 
-  /** To be called after a job was changed. */
+  /** Must be called after a job is modified. */
   void after(Job job) {
     count(job, 1);
     queue.update(job);
@@ -113,7 +112,7 @@ final class BooksIndex {
     }
   }
 
-  /** What has not ended of these jobs, which are all, in the order of lists. */
+  /** Returns the unfinished jobs in list order, building the index on first use. */
   NavigableSet<ListSortKey> listed(Collection<Job> all) {
     if (listed == null) {
       listed = new TreeSet<>(ListSortKey.ORDER);
@@ -167,7 +166,7 @@ final class BooksIndex {
     return true;
   }
 
-  /** Notes on whom the job waits. */
+  /** Registers the job as a dependent of the jobs that it waits for. */
   void hangOn(Job job) {
     if (!isSettled(job)) {
       for (After after : job.spec().after()) {
@@ -191,7 +190,7 @@ final class BooksIndex {
     return dependents.containsKey(new JobId(home, job));
   }
 
-  /** Something of the job has ended: those that hang on it are to be looked at. */
+  /** Schedules a dependency check for the jobs that depend on this one. */
   void stir(JobId job) {
     unsettled.addAll(dependents.getOrDefault(job, Set.of()));
   }
@@ -200,7 +199,9 @@ final class BooksIndex {
     return unsettled;
   }
 
-  /** After the same jobs were entered: what does not follow from them. */
+  /**
+   * Copies the state that cannot be derived from the jobs. Call this after adding the same jobs.
+   */
   void same(BooksIndex other) {
     usage.restore(other.usage.parts());
     atMillis = other.atMillis;
@@ -208,7 +209,7 @@ final class BooksIndex {
     unsettled.addAll(other.unsettled);
   }
 
-  /** Lets in what has waited for its time. */
+  /** Makes tasks eligible whose begin time or retry delay has passed. */
   void timeIs(long epochMillis) {
     queue.timeIs(epochMillis);
     while (!rests.isEmpty() && rests.first().untilMillis() <= epochMillis) {
@@ -218,7 +219,9 @@ final class BooksIndex {
     }
   }
 
-  /** A job that is to start now whatever the load, though nobody said so; of those that may. */
+  /**
+   * Returns the next job that qualifies automatically for an immediate start and passes the filter.
+   */
   Optional<Job> firstToStart(Predicate<Job> mayStart) {
     return firstStarts.next(queue, mayStart);
   }

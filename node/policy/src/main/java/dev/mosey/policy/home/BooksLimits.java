@@ -1,34 +1,33 @@
 package dev.mosey.policy.home;
 
 /**
- * The bounds of a home.
+ * The limits and timeouts of a home.
  *
- * @param jobsMax live jobs at most
- * @param tasksMax tasks that have not ended, over all jobs, at most
- * @param arrayMax tasks of one array at most
- * @param commandBytesMax length of program and arguments together at most
- * @param dependenciesMax dependencies of one job at most
- * @param keysKept how many idempotency keys are remembered; the oldest is forgotten first
- * @param leaseMillisDefault lease of a job that names none
- * @param leaseMillisMin shortest lease that may be asked for
- * @param silentMillis after so long without a report a host's tasks are shown as unknown
- * @param ordersBytesMax orders to one host are cut into messages of about this size at most
- * @param renewMillis a lease is not renewed again before so long, so that frequent reports cost
- *     little
- * @param refusalMillis how long a host that lacks a command or directory is avoided
- * @param wishMillis how long a signal or a wish to move is repeated to the host
- * @param fetchAttempts how often an image is fetched before it is given up
- * @param poisonAfter a task is held when so many different nodes were lost while it ran there; 0 =
- *     never
- * @param poisonMemoryMillis older losses are not held against it
- * @param poisonTogetherMillis losses of nodes no further apart than this may have one cause
- * @param backup how far numbers jump in books that come from a backup
- * @param retry how what has failed is tried again
- * @param trust when a host on which everything fails is left out
- * @param startNow who starts whatever the load
- * @param shareHalfLifeMillis after so long half of what a user has used counts, when it is decided
- *     whose turn it is
- * @param users what one user may have at once
+ * @param jobsMax the maximum number of unfinished jobs
+ * @param tasksMax the maximum number of unfinished tasks across all jobs
+ * @param arrayMax the maximum number of tasks in one array
+ * @param commandBytesMax the maximum total length of a program and its arguments
+ * @param dependenciesMax the maximum number of dependencies per job
+ * @param keysKept the number of idempotency keys to retain; the oldest is evicted first
+ * @param leaseMillisDefault the lease duration for jobs that specify none
+ * @param leaseMillisMin the shortest lease that a job may request
+ * @param silentMillis the time without a report after which a host's tasks are shown as unknown
+ * @param ordersBytesMax the approximate maximum size of one orders message
+ * @param renewMillis the minimum interval between lease renewals, which keeps frequent reports
+ *     cheap
+ * @param refusalMillis how long to avoid a host that lacks a job's command or directory
+ * @param wishMillis how long a signal or checkpoint order is resent to the host
+ * @param fetchAttempts the maximum number of tries to fetch an image
+ * @param poisonAfter a task is held after this many distinct nodes were lost while running it; 0
+ *     disables the check
+ * @param poisonMemoryMillis node losses older than this are ignored
+ * @param poisonTogetherMillis node losses within this interval may have a common cause
+ * @param backup how far job and attempt numbers skip ahead after a backup is restored
+ * @param retry the backoff for failed tasks
+ * @param trust the settings for excluding hosts on which tasks keep failing
+ * @param startNow the quotas of tasks that start regardless of load
+ * @param shareHalfLifeMillis the half-life of fair-share usage
+ * @param users the per-user limits
  */
 public record BooksLimits(
     int jobsMax,
@@ -55,13 +54,15 @@ public record BooksLimits(
     long shareHalfLifeMillis,
     UserLimits users) {
   /**
-   * Who starts whatever the load, as after {@code mosq run}, without anybody's word.
+   * Quotas of tasks that automatically start regardless of load, as with {@code mosq run}.
    *
-   * @param urgent so many tasks of priority 0 at once, beside those of {@code eachUser}; 0 = none
-   * @param eachUser a user's next ones, while fewer of that user run; 0 = none
+   * @param urgent the number of concurrent priority-0 tasks, in addition to {@code eachUser}; 0
+   *     disables
+   * @param eachUser a user's tasks start immediately while fewer than this many are running; 0
+   *     disables
    */
   public record StartNow(int urgent, int eachUser) {
-    /** Nobody does. */
+    /** Disables automatic immediate starts. */
     public static final StartNow NOBODY = new StartNow(0, 0);
 
     boolean isOff() {
@@ -70,30 +71,30 @@ public record BooksLimits(
   }
 
   /**
-   * How far numbers jump in books that come from a backup: further than the lost books can have got
-   * since.
+   * How far numbers skip ahead after a backup is restored. The gaps must exceed anything that can
+   * have been issued since the backup.
    *
-   * @param jobs above the highest number of a job
-   * @param attempts above the highest incarnation
+   * @param jobs the gap above the highest job number
+   * @param attempts the gap above the highest attempt number
    */
   public record Backup(long jobs, int attempts) {}
 
   /**
-   * How what has failed by itself is tried again.
+   * The backoff settings for retrying failed tasks.
    *
-   * @param pauseMillis before the first time; doubled with each further failure
-   * @param pauseMaxMillis to which it doubles
-   * @param elsewhereMillis so long after the pause it waits for a node on which it has not failed
+   * @param pauseMillis the delay before the first retry; doubles with each further failure
+   * @param pauseMaxMillis the maximum delay
+   * @param elsewhereMillis how long after the delay a task avoids the nodes on which it has failed
    */
   public record Retry(long pauseMillis, long pauseMaxMillis, long elsewhereMillis) {
-    /** The pause after one more failure than these. */
+    /** Returns the retry delay, given the number of earlier failures. */
     long restMillis(int failures) {
       int doublings = Math.min(failures, Long.numberOfLeadingZeros(pauseMillis) - 2);
       return Math.min(pauseMaxMillis, pauseMillis << Math.max(0, doublings));
     }
   }
 
-  /** What {@code reference.conf} has as well. */
+  /** The defaults, which match {@code reference.conf}. */
   public static final BooksLimits USUAL =
       new BooksLimits(
           200_000,

@@ -3,27 +3,28 @@ package dev.mosey.policy.home;
 import dev.mosey.protocol.id.JobId;
 import java.util.List;
 
-/** What a home answers, after the sync of what it journalled for it. */
+/** A home's reply to a command, sent after the command's events have been synced. */
 public sealed interface BooksReply {
   /**
-   * A submit was taken in.
+   * The job was accepted.
    *
-   * @param id the new job, or the one that this key named before
-   * @param repeated whether the key was known
+   * @param id the new job, or the existing job with the same idempotency key
+   * @param repeated true if the key was already known
    */
   record Accepted(JobId id, boolean repeated) implements BooksReply {}
 
   /**
-   * It is done, or was so already.
+   * The command succeeded or had already taken effect.
    *
-   * @param tasks how many tasks it concerned
+   * @param tasks the number of tasks affected
    */
   record Done(int tasks) implements BooksReply {}
 
   /**
-   * What of the assignments was journalled; the rest did not wait any more or may not go there.
+   * The assignments that were committed. Omitted tasks were no longer pending or could not run on
+   * the proposed host.
    *
-   * @param taken in the order in which they were given
+   * @param taken the committed assignments, in request order
    */
   record Placed(List<Assignment> taken) implements BooksReply {
     /** Copies the list. */
@@ -33,12 +34,12 @@ public sealed interface BooksReply {
   }
 
   /**
-   * Nothing was changed.
+   * The command was refused and changed nothing.
    *
-   * @param code a stable word: {@code not-found}, {@code ended}, {@code not-running}, {@code
-   *     too-many}, {@code too-large}, {@code bad-request}, {@code cant-move}, {@code not-open}
-   * @param message one line: what and why
-   * @param hint what to do, or null
+   * @param code a stable error code, such as {@code not-found}, {@code ended}, {@code not-running},
+   *     {@code too-many}, {@code too-large}, {@code bad-request} or {@code not-open}
+   * @param message a one-line description of the error
+   * @param hint a suggested fix, or null
    */
   record Refused(String code, String message, String hint) implements BooksReply {}
 }

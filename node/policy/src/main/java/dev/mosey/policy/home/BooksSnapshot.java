@@ -7,21 +7,20 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The books at one moment, as they are written down. What has ended long ago is in the history
- * only.
+ * The stored form of the job records at one point in time. Evicted jobs exist only in the history.
  *
- * @param home whose
- * @param storeId drawn with the data directory; null before the first opening
+ * @param home the home that owns the records
+ * @param storeId generated with the data directory; null if the records have never been opened
  * @param epoch see {@code BooksId}
- * @param opening see {@code BooksId}
- * @param nextJob number of the next job
- * @param firstRank lowest rank given out by an advance
- * @param lastRank highest rank given out by a retard
- * @param jobs all that is known, by number
- * @param ended numbers of the jobs among them that are over, in the order in which they ended
- * @param keys idempotency keys, the oldest first
- * @param lost nodes that were lost, the oldest first; absent in what was written before it existed
- * @param fromBackup what comes from a backup; absent in what was written before it existed
+ * @param opening the number of times the records have been opened; see {@code BooksId}
+ * @param nextJob the next job number
+ * @param firstRank the lowest rank assigned by moving a job to the front
+ * @param lastRank the highest rank assigned by moving a job to the back
+ * @param jobs all known jobs, ordered by number
+ * @param ended the numbers of the finished jobs, in order of completion
+ * @param keys the idempotency keys, oldest first
+ * @param lost the node losses, oldest first; absent in older snapshots
+ * @param fromBackup the state of the last backup restore; absent in older snapshots
  */
 public record BooksSnapshot(
     NodeName home,
@@ -36,13 +35,17 @@ public record BooksSnapshot(
     List<KeyPart> keys,
     List<LostPart> lost,
     BackupRecovery fromBackup) {
-  /** An absent list becomes an empty one. */
+  /** Supplies defaults for fields that older snapshots lack. */
   public BooksSnapshot {
     fromBackup = fromBackup == null ? BackupRecovery.NOTHING : fromBackup;
     lost = lost == null ? List.of() : List.copyOf(lost);
   }
 
-  /** One job. */
+  /**
+   * The stored form of a {@link Job}. {@code endings} groups finished tasks by exit, {@code
+   * elements} holds the individual task states, {@code met} lists the satisfied tasks per
+   * dependency, and {@code heldFor} is the reason for an automatic hold.
+   */
   public record JobPart(
       long number,
       JobSpec spec,
@@ -57,7 +60,7 @@ public record BooksSnapshot(
       List<TaskState> elements,
       List<List<Run>> met,
       String heldFor) {
-    /** Absent lists become empty ones. */
+    /** Replaces absent lists with empty ones. */
     public JobPart {
       waiting = waiting == null ? List.of() : List.copyOf(waiting);
       endings = endings == null ? List.of() : List.copyOf(endings);
@@ -66,17 +69,17 @@ public record BooksSnapshot(
     }
   }
 
-  /** Tasks that ended alike. */
+  /** Tasks that finished with the same exit. */
   public record EndingPart(RecordedExit ending, List<Run> tasks) {
-    /** By the first task. */
+    /** Orders by the position of the first task. */
     static final Comparator<EndingPart> ORDER =
         Comparator.comparingInt(part -> part.tasks.get(0).from());
   }
 
-  /** One idempotency key and the job that it named. */
+  /** An idempotency key and the job that was submitted with it. */
   public record KeyPart(String key, long job) {}
 
-  /** What a user has used until then, in core-seconds. */
+  /** A user's fair-share usage in core-seconds, as of {@code atMillis}. */
   public record UsedPart(String user, double seconds, long atMillis) {}
 
   /** A node that was lost, and the jobs of this home that ran there. */

@@ -27,31 +27,39 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToDoubleFunction;
 
-/** What lists and {@code why} show of a home, and what its scheduler places; reads only. */
+/** A read-only view of a home's jobs, used by the scheduler, job lists and {@code mosq why}. */
 public final class BooksView {
   private static final int AHEAD_MAX = 10_000;
   private static final int RUNS_MAX = 32;
 
-  /** Of so many tasks it is said when they will start: beyond them nobody could tell. */
+  /**
+   * The maximum number of tasks whose start time is estimated. Later estimates would be
+   * meaningless.
+   */
   private static final int FORECAST_MAX = 10_000;
 
-  /** Who has used less is not worth a line. */
+  /** Idle users with less usage than this are omitted from the fair-share list. */
   private static final double LEAST_SECONDS = 0.1;
 
-  /** What it takes at most, beyond a lease, until what was lost runs again: see guarantees.md. */
+  /** The maximum time from lease expiry until a lost task runs again; see guarantees.md. */
   private static final long TO_BEGIN_MILLIS = 3_000;
 
-  /** So many tasks of a job that failed before are matched at once. */
+  /**
+   * The maximum number of a job's tasks with individual placement constraints that are offered to
+   * the scheduler at once.
+   */
   private static final int AGAIN_MAX = 16;
 
-  /** So many jobs of a user that the limit does not let start are looked at, not the whole line. */
+  /**
+   * The queue scan skips a user's remaining jobs after this many were blocked by the user's limits.
+   */
   private static final int LIMITED_MAX = 64;
 
   private final Books books;
   private final HomeLinks links;
   private final UserQuota users;
 
-  /** Of these books, whose hosts are heard so. */
+  /** Creates a view of the given job records and host state. */
   public BooksView(Books books, HomeLinks links) {
     this.books = books;
     this.links = links;
@@ -59,10 +67,10 @@ public final class BooksView {
   }
 
   /**
-   * The best of what may start now, in order: priority, then the user's turn, then rank.
+   * Returns the first jobs that can start now, ordered by priority, fair share and rank.
    *
-   * @param max jobs at most
-   * @param shares what users have used at other homes; who is absent has used nothing
+   * @param max the maximum number of jobs
+   * @param shares each user's usage at other homes; an absent user has none
    */
   public List<QueueHead> heads(int max, Map<String, Double> shares, ClockReading now) {
     books.index().timeIs(now.epochMillis());
@@ -91,7 +99,10 @@ public final class BooksView {
     return user -> usage.weight(user, now.epochMillis()) + elsewhere.getOrDefault(user, 0.0);
   }
 
-  /** The jobs that may start by their numbers, in the order of their turns, bounded. */
+  /**
+   * Returns the queue positions of the first eligible jobs, keyed by job number and in scheduling
+   * order.
+   */
   public Map<Long, QueuePosition> queue(Map<String, Double> shares, ClockReading now) {
     List<StartForecast.Running> running = new ArrayList<>();
     for (NodeName host : books.index().hosts()) {
@@ -122,7 +133,7 @@ public final class BooksView {
     return queue;
   }
 
-  /** By what users take turns, of those who have used most by jobs of this home. */
+  /** Returns the fair-share weights of the users with the highest usage at this home. */
   public Map<String, Double> used(int most, ClockReading now) {
     FairShareUsage usage = books.index().usage();
     Map<String, Double> all = new TreeMap<>();
@@ -140,12 +151,15 @@ public final class BooksView {
     return result;
   }
 
-  /** What users have and want now by jobs of this home, of those who have most. */
+  /** Returns the current load and demand of the busiest users at this home. */
   public Map<String, UserLoad> loads(int most) {
     return books.index().userLoads().most(most);
   }
 
-  /** What each user has used by jobs of this home, and what runs and waits; in no order. */
+  /**
+   * Returns each user's usage, allocated cores and pending tasks at this home, in no particular
+   * order.
+   */
   public List<ShareView> shares(ClockReading now) {
     FairShareUsage usage = books.index().usage();
     Map<String, Long> waiting = new TreeMap<>();
@@ -167,7 +181,7 @@ public final class BooksView {
     return shares;
   }
 
-  /** The first that may start; when none may, the first that waits for something else. */
+  /** Returns the first task that can start or, if none can, the first blocked task. */
   public Optional<ProcessId> first(Map<String, Double> shares, ClockReading now) {
     List<QueueHead> heads = heads(1, shares, now);
     if (!heads.isEmpty()) {
@@ -184,7 +198,10 @@ public final class BooksView {
     return books.processOf(new TaskKey(job, tasks.getFirst().from()));
   }
 
-  /** Its tasks that are alike, and one head more for each that has failed before. */
+  /**
+   * Returns one queue head for each task with individual placement constraints, and one for the
+   * job's remaining tasks.
+   */
   private List<QueueHead> heads(Job job, int most, ClockReading now) {
     int count = most;
     TaskRangeSet fresh = job.ready();
@@ -193,7 +210,7 @@ public final class BooksView {
       TaskRangeSet again = fresh.and(job.triedAgain());
       for (Run run : again.first(Math.min(count, AGAIN_MAX), AGAIN_MAX)) {
         for (int position = run.from(); position <= run.to(); position++) {
-          // Each has its own places to shun; and no other is to wait for its sake.
+          // Each of these tasks avoids different nodes, and must not block the others.
           Set<NodeName> shun = shun(job.element(position), now);
           heads.add(head(job, List.of(Run.of(position)), 1, shun, now));
         }
@@ -202,7 +219,7 @@ public final class BooksView {
       count = Math.min(count - heads.size(), fresh.size());
     }
     if (count > 0 && job.placedCount() == 0 && expectedBytes(job) > 0) {
-      count = 1; // it goes anywhere: what is expected of it is no reason that none ever runs
+      count = 1; // Start one task anywhere, so that a memory estimate cannot block the whole job.
     }
     if (count > 0) {
       heads.add(head(job, fresh.first(count, RUNS_MAX), count, Set.of(), now));
@@ -228,28 +245,34 @@ public final class BooksView {
         element == null ? null : element.needs());
   }
 
-  /** What the job is for this task: one that has failed may ask for more memory than the others. */
+  /**
+   * Returns the job spec for one task. A task that has failed may request more memory than the
+   * others.
+   */
   public JobSpec specOf(Job job, int position) {
     TaskState element = job.element(position);
     return element == null ? job.spec() : MemoryRequests.after(job.spec(), element.failures());
   }
 
   /**
-   * How much memory a task of this job will probably use, by those that have ended; 0 = it has said
-   * that itself, or nobody knows.
+   * Estimates a task's memory usage from the job's finished tasks. Returns 0 if the job requests
+   * memory explicitly or there is no estimate.
    */
   public long expectedBytes(Job job) {
     return MemoryRequests.isLearnt(job.spec()) ? links.peakBytes(job.number()) : 0;
   }
 
-  /** Where it has failed; for a while, then any node is better than none. */
+  /**
+   * Returns the nodes on which the task has failed. After a timeout the set is empty, because any
+   * node is better than none.
+   */
   private Set<NodeName> shun(TaskState element, ClockReading now) {
     long since = Math.max(element.sinceMillis(), element.notBeforeMillis());
     boolean patient = now.epochMillis() < since + books.limits().retry().elsewhereMillis();
     return patient ? Set.copyOf(element.failedOn()) : Set.of();
   }
 
-  /** Why each host that is left out, because everything fails there, is so. */
+  /** Returns the hosts that the circuit breaker has excluded, with the reasons. */
   public Map<NodeName, String> leftOut() {
     return links.trust().excluded();
   }
@@ -260,7 +283,7 @@ public final class BooksView {
     return avoid;
   }
 
-  /** The state of one task. */
+  /** Returns the state of one task. */
   public State state(Job job, int position, ClockReading now) {
     RecordedExit ending = job.ending(position);
     if (ending != null) {
@@ -305,7 +328,7 @@ public final class BooksView {
       case GuestState.Preparing() -> onItsWay;
       case GuestState.AsksToMove asks -> State.MOVING;
       case GuestState.Running running when running.frozen() -> State.FROZEN;
-      // Its body is about to run: it may still turn out that it can't.
+      // The workload has not started yet, and its start may still fail.
       case GuestState.Running running when running.startedAtMillis() == 0 -> onItsWay;
       case GuestState.Running running -> State.RUNNING;
       case GuestState.Left left -> State.RUNNING;
@@ -314,7 +337,7 @@ public final class BooksView {
     };
   }
 
-  /** How many tasks of a job are in which state; states without a task are absent. */
+  /** Counts a job's tasks by state, omitting states with no tasks. */
   public Map<State, Integer> states(Job job, ClockReading now) {
     Map<State, Integer> result = new EnumMap<>(State.class);
     int waiting = job.waiting().size();
@@ -345,7 +368,7 @@ public final class BooksView {
     return result;
   }
 
-  /** The tasks of a job by their states; states without a task are absent. */
+  /** Groups a job's tasks by state, omitting states with no tasks. */
   public Map<State, TaskRangeSet> tasks(Job job, ClockReading now) {
     Map<State, TaskRangeSet> result = new EnumMap<>(State.class);
     job.endings().forEach((ending, runs) -> add(result, state(ending.outcome()), runs));
@@ -368,7 +391,7 @@ public final class BooksView {
     }
   }
 
-  /** What its host last reported of the task's present incarnation, or null. */
+  /** Returns the host's latest report on the task's current attempt, or null. */
   public Report.Guest guest(Job job, int position) {
     TaskState element = job.element(position);
     if (element == null || !element.isPlaced()) {
@@ -380,7 +403,7 @@ public final class BooksView {
         : link.guest(TaskKey.process(books.home(), job, position), element.incarnation());
   }
 
-  /** What the hosts of all tasks that run last reported of them. */
+  /** Returns the latest host report on every placed task. */
   public Map<ProcessId, Report.Guest> guests() {
     Map<ProcessId, Report.Guest> guests = new HashMap<>();
     for (NodeName host : books.index().hosts()) {
@@ -394,7 +417,7 @@ public final class BooksView {
     return guests;
   }
 
-  /** Why a task waits; null when it does not wait. */
+  /** Returns why a task is pending, or null if it is not. */
   public PendingReason why(Job job, int position, Map<String, Double> shares, ClockReading now) {
     if (!job.waiting().contains(position)) {
       return null;
@@ -473,7 +496,10 @@ public final class BooksView {
     return job.spec().array() == null ? 0 : job.spec().array().atOnce();
   }
 
-  /** When the first node forgets that it has refused the job, epoch milliseconds; 0 = none has. */
+  /**
+   * Returns when the job's first node refusal expires, in epoch milliseconds, or 0 if no node has
+   * refused it.
+   */
   private long triedAgainAt(Job job, ClockReading now) {
     return links.refusals(job, now).values().stream()
         .mapToLong(refusal -> refusal.untilMillis() - now.bootMillis() + now.epochMillis())
@@ -499,8 +525,8 @@ public final class BooksView {
   }
 
   /**
-   * When the task runs again at the latest, if its host is never heard again; milliseconds from
-   * now. 0 when it is not with a host, or with this home's own, which ends when this node does.
+   * Returns the maximum time from now until the task runs again if its host never reports again.
+   * Returns 0 if the task is not placed, or runs without a lease on the home's own node.
    */
   public long recoveryMillis(Job job, int position, ClockReading now) {
     if (!isLeased(job.element(position))) {
@@ -511,7 +537,10 @@ public final class BooksView {
     return Math.max(0, lapses - now.bootMillis()) + TO_BEGIN_MILLIS;
   }
 
-  /** The same from the loss of its host on, whenever that is. */
+  /**
+   * Returns the maximum time from the loss of the task's host until the task runs again, or 0 if
+   * the task has no lease.
+   */
   public long recoveryMillisMost(Job job, int position) {
     return isLeased(job.element(position))
         ? HomeLinks.leaseOf(job.spec(), books.limits()) + TO_BEGIN_MILLIS

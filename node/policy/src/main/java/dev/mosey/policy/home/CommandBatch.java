@@ -23,8 +23,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * A turn of a {@link HomeMachine}: commands change the books, and what the books say changes what
- * is known of hosts and what they are to be told.
+ * Processes one batch of commands for a {@link HomeMachine}. Applies their events to the job
+ * records, updates the in-memory host state, and collects the replies and effects.
  */
 final class CommandBatch {
   private final Books books;
@@ -93,7 +93,7 @@ final class CommandBatch {
     return new BatchResult(events, replies, effects);
   }
 
-  /** What an accepted command changes beside the books. */
+  /** Applies the changes of an accepted command that are not written to the journal. */
   private void afterwards(BooksCommand command) {
     switch (command) {
       case BooksCommand.Signal signal ->
@@ -123,7 +123,7 @@ final class CommandBatch {
       }
       case BooksCommand.Tick() -> {
         books.timeIs(now.epochMillis());
-        // Where it may go changes with time alone; and what got lost on its way is said again.
+        // Node eligibility changes over time, and an earlier notification may have been lost.
         queueChanged |= !books.index().queue().isEmpty();
       }
       case BooksCommand.Trust trust -> links.trust().trust(trust.node());
@@ -268,7 +268,10 @@ final class CommandBatch {
     }
   }
 
-  /** Only now: each loss is judged in the light of all that were noticed with it. */
+  /**
+   * Holds tasks that appear to crash their nodes. Runs at the end of the batch, so that
+   * simultaneous node losses are evaluated together.
+   */
   private void judge() {
     PoisonTaskDetector suspicion = new PoisonTaskDetector(books.lost(), books.limits(), now);
     for (TaskKey task : suspects) {
@@ -304,7 +307,10 @@ final class CommandBatch {
     }
   }
 
-  /** Lets those start now that do so whatever the load: each counts for the next. */
+  /**
+   * Promotes the jobs that qualify for an immediate start. Each promotion counts against the quota
+   * before the next job is chosen.
+   */
   private void startFirst() {
     if (queueChanged) {
       UserQuota room = new UserQuota(books, links);

@@ -4,13 +4,13 @@ import dev.mosey.protocol.event.BooksEvent;
 import java.util.List;
 
 /**
- * What one command leads to.
+ * The outcome of one command.
  *
- * @param events to be journalled and applied, in this order
- * @param reply the answer after the sync; null for what nobody waits for
+ * @param events the events to write and apply, in order
+ * @param reply the reply to send after the sync, or null if none is expected
  */
 public record Decision(List<BooksEvent> events, BooksReply reply) {
-  /** Nothing to journal and nothing to say. */
+  /** No events and no reply. */
   public static final Decision NOTHING = new Decision(List.of(), null);
 
   /** Copies the list. */

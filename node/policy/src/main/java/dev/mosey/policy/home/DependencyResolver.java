@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Decides what became of dependencies: which hold, and whom a failed one cancels. */
+/**
+ * Decides which dependencies of a job are satisfied, and cancels the tasks whose dependencies have
+ * failed.
+ */
 final class DependencyResolver {
   private final Books books;
   private final HomeLinks links;
@@ -28,14 +31,17 @@ final class DependencyResolver {
     this.now = now;
   }
 
-  /** What is known of a job on which others hang; {@code why} one of it did not end well. */
+  /**
+   * The known task outcomes of a job that others depend on. The size is 0 if the job does not
+   * exist. {@code why} describes one of its failures, or is null.
+   */
   private record Known(ArraySpec array, int size, TaskRangeSet ok, TaskRangeSet bad, String why) {
     boolean isOver() {
       return ok.size() + bad.size() >= size;
     }
   }
 
-  /** Events about this job, and whom to ask. */
+  /** The events for the dependent job, and the dependencies whose outcome must be queried. */
   record Settlement(List<BooksEvent> events, List<After> ask) {}
 
   Settlement settle(Job job) {
@@ -132,7 +138,10 @@ final class DependencyResolver {
     return new TaskRangeSet();
   }
 
-  /** Element n of this job waits for element n of the other: the same index. */
+  /**
+   * Resolves a dependency in which each task waits for the other job's task with the same array
+   * index. Returns the tasks to cancel.
+   */
   private static TaskRangeSet each(Job job, int place, Known known, List<BooksEvent> events) {
     TaskRangeSet open = TaskRangeSet.all(job.size()).minus(job.met().get(place));
     ArraySpec mine = job.spec().array();
@@ -141,7 +150,7 @@ final class DependencyResolver {
     if (known.size > 0 && sameIndices(mine, known.array)) {
       ok = open.and(known.ok);
       bad = open.and(known.bad);
-      // What the other array has not is missing for good.
+      // A task without a counterpart in the other array can never start.
       TaskRangeSet.all(job.size()).minus(TaskRangeSet.all(known.size)).runs().forEach(bad::add);
     } else {
       ok = new TaskRangeSet();

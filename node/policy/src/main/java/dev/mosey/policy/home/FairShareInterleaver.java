@@ -13,16 +13,16 @@ import java.util.PriorityQueue;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Cuts the arrays of users who wait side by side into helpings, so that a few free slots are not
- * all for the array that happens to be first. Each helping of a user is twice the one before: with
- * much room a few are enough.
+ * Splits the arrays of competing users into chunks and interleaves them, so that the first array
+ * does not take all free slots. Each chunk of a user is twice as large as the previous one, so a
+ * few chunks can fill many slots.
  */
 final class FairShareInterleaver {
   private static final int RUNS_MAX = 32;
 
   private FairShareInterleaver() {}
 
-  /** One user's part of those of a priority. */
+  /** One user's queue heads at one priority. */
   private static final class Line implements Comparable<Line> {
     private final Deque<QueueHead> heads = new ArrayDeque<>();
     private final int place;
@@ -34,7 +34,7 @@ final class FairShareInterleaver {
       this.used = used;
     }
 
-    /** The next helping. */
+    /** Removes and returns the next chunk. */
     private QueueHead take() {
       QueueHead head = heads.removeFirst();
       int tasks = Math.min(helping, head.count());
@@ -68,11 +68,11 @@ final class FairShareInterleaver {
   }
 
   /**
-   * The same heads, in helpings where several users wait at one priority.
+   * Interleaves the heads at each priority for which several users have pending jobs.
    *
-   * @param heads in order
-   * @param max of them at most, when there are more now
-   * @param used by user, lower = sooner
+   * @param heads the queue heads, in order
+   * @param max limits the size of the result when splitting adds heads
+   * @param used each user's fair-share weight; lower values go first
    */
   static List<QueueHead> of(List<QueueHead> heads, int max, ToDoubleFunction<String> used) {
     List<QueueHead> result = new ArrayList<>();

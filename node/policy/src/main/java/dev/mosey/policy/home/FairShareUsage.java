@@ -9,13 +9,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What users have used by the jobs of a home: core-seconds, of which half count after each
- * half-life. So users take turns, and nobody who comes back waits for longer than about one
- * half-life for what was used before. Changed with the books alone, so that a journal always gives
- * the same. Not for several threads.
+ * Tracks each user's usage at one home, in core-seconds that decay exponentially. Past usage
+ * therefore delays a returning user by about one half-life at most. Only journal events change the
+ * usage, so replay is deterministic.
+ *
+ * <p>Not thread-safe.
  */
 final class FairShareUsage {
-  /** Of so many users it is remembered; who has used least is forgotten first. */
+  /** The maximum number of users tracked. The idle user with the least usage is evicted first. */
   private static final int USERS_MAX = 1_000;
 
   private static final double MILLIS = 1_000;
@@ -23,7 +24,7 @@ final class FairShareUsage {
   private final double halfLifeMillis;
   private final Map<String, Account> accounts = new TreeMap<>();
 
-  /** Millicores, so that sums come out even. */
+  /** One user's usage. Cores are counted in millicores to avoid rounding errors. */
   private static final class Account {
     private double seconds;
     private long atMillis;
@@ -34,7 +35,7 @@ final class FairShareUsage {
     this.halfLifeMillis = halfLifeMillis;
   }
 
-  /** A task of the user has got these cores, or with a negative number has them no more. */
+  /** Adds cores to a user's allocation. A negative value releases cores. */
   void change(String user, double cores, long nowMillis) {
     Account account = accounts.computeIfAbsent(user, any -> new Account());
     account.seconds = seconds(account, nowMillis);
@@ -49,7 +50,10 @@ final class FairShareUsage {
     }
   }
 
-  /** What was used until then; of what has run since nobody knows when it counts from then on. */
+  /**
+   * Returns the decayed usage at the given time. An account without a timestamp has accrued nothing
+   * yet.
+   */
   private double seconds(Account account, long nowMillis) {
     long passed = account.atMillis == 0 ? 0 : Math.max(0, nowMillis - account.atMillis);
     double left = Math.pow(0.5, passed / halfLifeMillis);
@@ -57,24 +61,24 @@ final class FairShareUsage {
     return account.seconds * left + account.milliCores / MILLIS * lately;
   }
 
-  /** Core-seconds of a user until now. */
+  /** Returns a user's decayed usage in core-seconds. */
   double seconds(String user, long nowMillis) {
     Account account = accounts.get(user);
     return account == null ? 0 : seconds(account, nowMillis);
   }
 
-  /** Cores that the user has now. */
+  /** Returns the number of cores currently allocated to a user. */
   double cores(String user) {
     Account account = accounts.get(user);
     return account == null ? 0 : account.milliCores / MILLIS;
   }
 
-  /** By what users take turns: who has the least is next. */
+  /** Returns a user's fair-share weight. The user with the lowest weight is scheduled next. */
   double weight(String user, long nowMillis) {
     return seconds(user, nowMillis) + ClusterUsage.BEGUN_SECONDS * cores(user);
   }
 
-  /** Everybody of whom something is known. */
+  /** Returns all tracked users. */
   Iterable<String> users() {
     return accounts.keySet();
   }
@@ -86,7 +90,10 @@ final class FairShareUsage {
     return parts;
   }
 
-  /** As it was written down; the cores in use are those of the jobs that are there already. */
+  /**
+   * Restores the usage from a snapshot. The allocated cores come from the jobs, which were restored
+   * earlier.
+   */
   void restore(List<UsedPart> parts) {
     for (UsedPart part : parts) {
       Account account = accounts.computeIfAbsent(part.user(), any -> new Account());

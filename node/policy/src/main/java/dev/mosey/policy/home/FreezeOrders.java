@@ -7,9 +7,11 @@ import dev.mosey.protocol.job.FrozenBy;
 import java.util.List;
 
 /**
- * What is frozen by hand, and goes on by hand. To freeze is a move to nowhere: the wish is
- * journalled first, from then on the task is held back, and its host is told until it has packed it
- * and let it leave, as for any other move. To thaw is a move from the queue.
+ * Handles manual freeze, thaw and checkpoint commands.
+ *
+ * <p>A freeze is a migration without a target. The home first records the request and holds the
+ * task, then repeats the order until the host has checkpointed and released the task. A thaw lets
+ * the task be placed from the queue again.
  */
 final class FreezeOrders {
 
@@ -21,14 +23,17 @@ final class FreezeOrders {
     this.now = now;
   }
 
-  /** Whether somebody wishes the task frozen, whether or not it is already. */
+  /** True if a user has requested a freeze, whether or not it has completed. */
   static boolean isWished(TaskState element) {
     return element.frozen() == FrozenBy.HAND;
   }
 
-  /** By whom the task is frozen that has left its host. */
+  /**
+   * Returns the initiator of the freeze for a task that has left its host, or null if the task is
+   * not frozen.
+   */
   static FrozenBy whoFroze(TaskState element, FrozenBy host) {
-    // Somebody may have let it go on in the meantime.
+    // The user may have thawed the task in the meantime.
     return host == FrozenBy.HAND && !isWished(element) ? null : host;
   }
 

@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** Decides what a command leads to; reads books and links, changes neither. */
+/**
+ * Computes the events and the reply for a command. Reads the job records and the host state without
+ * changing them.
+ */
 final class HomeCommands {
   /** How long a task keeps an image that only an absent machine could restore. */
   static final long SUITABLE_HOST_TIMEOUT_MILLIS = 3_600_000;
@@ -82,12 +85,13 @@ final class HomeCommands {
     boolean raise = !first && (open.newEpoch() || !open.storeId().equals(books.id().storeId()));
     long epoch = first ? 1 : books.id().epoch() + (raise ? 1 : 0);
     if (raise && open.newEpoch()) {
-      // Two restores of one backup must not share an epoch, and neither knows of the other.
+      // Two independent restores of one backup must not get the same epoch.
       epoch = Math.max(epoch, now.epochMillis() / 1000);
     }
     long opening = first ? 1 : books.id().opening() + 1;
     long at = now.epochMillis();
-    // After a failed write the same session opens them again: by then they are its own.
+    // After a failed write the same session reopens the records, and must not skip ahead a second
+    // time.
     boolean again = open.by().equals(books.openedBy());
     if (!raise || !open.fromBackup() || again) {
       return Decision.done(
@@ -112,7 +116,7 @@ final class HomeCommands {
         Exit why = Exit.withoutStatus(ExitReasons.CLIENT_GONE_AFTER_BACKUP);
         events.addAll(endWaiting(job, job.waiting(), Outcome.LOST, why, now));
       } else if (!job.spec().restartsWhenLost()) {
-        // The lost books may have run it to its end: nobody can tell.
+        // The job may already have run to completion after the backup was taken.
         events.add(new BooksEvent.Held(job.number(), at, null, PendingReasons.MAY_HAVE_RUN.text()));
       }
     }
@@ -172,7 +176,7 @@ final class HomeCommands {
     return Decision.done(job.waiting().size(), List.of(event));
   }
 
-  /** Whether a release would change anything. */
+  /** True if releasing the job would change anything. */
   private static boolean isHeldAtAll(Job job) {
     return job.isHeld()
         || job.elements().stream().anyMatch(e -> !e.losses().isEmpty() || e.frozen() != null);
@@ -194,7 +198,10 @@ final class HomeCommands {
     return Decision.done(job.waiting().size(), events);
   }
 
-  /** Priority 0 with a rank below 0 is what "now" means: see {@link Job#runsNow}. */
+  /**
+   * Returns the event that starts a job immediately, encoded as priority 0 and a negative rank; see
+   * {@link Job#runsNow}.
+   */
   static BooksEvent startNow(Books books, long number) {
     return new BooksEvent.Ordered(number, 0, firstRank(books));
   }
@@ -228,7 +235,7 @@ final class HomeCommands {
     return Decision.done(toAsk.size(), events);
   }
 
-  /** Events that end waiting tasks, one for each incarnation that they had. */
+  /** Returns the events that finish pending tasks, one per distinct attempt number. */
   static List<BooksEvent> endWaiting(
       Job job, TaskRangeSet tasks, Outcome outcome, Exit exit, ClockReading now) {
     TaskRangeSet untouched = tasks.copy();
@@ -324,7 +331,7 @@ final class HomeCommands {
     return new FreezeOrders(books, now);
   }
 
-  /** The placed tasks of the selection. */
+  /** Returns the selected tasks that are placed on a host. */
   static List<TaskState> placed(Job job, List<Run> tasks) {
     List<Run> selection = selection(job, tasks);
     return job.elements().stream()
@@ -432,8 +439,8 @@ final class HomeCommands {
   }
 
   /**
-   * Whether this image, packed by this incarnation, is newer than what is kept at home, and may
-   * still be gone on from.
+   * True if the image is newer than the checkpoint stored at the home, and the task can still
+   * resume from it.
    */
   static boolean needs(TaskState element, int incarnation, Image image) {
     if (image == null || !element.leadsOn(incarnation, image)) {
@@ -469,7 +476,7 @@ final class HomeCommands {
 
   static Decision notFound(Books books, long number) {
     String id = books.home() + "." + number;
-    // What was between is unknown: the lost books had some of it, or nobody ever did.
+    // It is unknown whether numbers that a backup restore skipped were ever issued.
     boolean was = number > 0 && number < books.nextJob() && !books.fromBackup().skipped(number);
     return Decision.refused(
         was ? "ended" : "not-found",

@@ -11,31 +11,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What a home does once the events of the same turn are synced, and never before. */
+/** An action that the home performs only after the events of the same batch have been synced. */
 public sealed interface HomeEffect {
   /**
-   * Send these orders. {@code Start} orders of a job with {@code entries} still lack their {@code
-   * entry}: who sends fills it in.
+   * Sends orders to a host. For a job with {@code entries}, the sender must fill in the {@code
+   * entry} of each {@code Start} order.
    */
   record SendOrders(NodeName to, Orders orders) implements HomeEffect {}
 
   /**
-   * Bring this image from {@code image.at()} into this home's store, sync it, and say {@link
-   * BooksCommand.ImageKept} or {@link BooksCommand.ImageNotKept}.
+   * Fetches an image from {@code image.at()} into this home's store and syncs it. The result is
+   * reported as {@link BooksCommand.ImageKept} or {@link BooksCommand.ImageNotKept}.
    *
-   * @param incarnation that packed it
+   * @param incarnation the attempt that created the image
    */
   record FetchImage(ProcessId process, int incarnation, Image image) implements HomeEffect {}
 
   /**
-   * A host could not go on from this image, which is kept here: read it, and when it is not what it
-   * was, throw it away and say {@link BooksCommand.ImageDamaged}.
+   * Verifies a locally stored image that a host could not load. A corrupt image is deleted and
+   * reported as {@link BooksCommand.ImageDamaged}.
    */
   record CheckImage(ProcessId process, Image image) implements HomeEffect {}
 
   /**
-   * A task can't begin for want of something that its job names: read what is kept here of these,
-   * and of each that is not what it was, throw it away and say {@link BooksCommand.InputLost}.
+   * Verifies a job's input blobs after a host failed to fetch them. Each corrupt blob is deleted
+   * and reported as {@link BooksCommand.InputLost}.
    */
   record CheckInputs(long job, List<Blob> blobs) implements HomeEffect {
     /** Copies the list. */
@@ -45,25 +45,24 @@ public sealed interface HomeEffect {
   }
 
   /**
-   * A task has ended, and its output is on the disk: copy it to the files that the specification
-   * names, and what it has left behind to where it was submitted, and say {@link
-   * BooksCommand.Delivered}.
+   * Copies a finished task's stored output to the job's output files, and its result files to the
+   * submit directory. The result is reported as {@link BooksCommand.Delivered}.
    *
-   * @param files image of what it has left behind, or null
+   * @param files the archive of result files, or null
    */
   record Deliver(ProcessId process, int incarnation, JobSpec spec, Blob files)
       implements HomeEffect {}
 
   /**
-   * Find out what became of this job, in the history or from its home, and say {@link
-   * BooksCommand.DependencyEnded}; again and again until it has ended or can't be known.
+   * Polls the history or the job's home for the outcome of a dependency, until the job has finished
+   * or proves to be unknown. Results are reported as {@link BooksCommand.DependencyEnded}.
    */
   record AskDependency(JobId job) implements HomeEffect {}
 
   /**
-   * Other hosts are left out now, or let in again: tell the operator.
+   * Notifies the operator that the set of excluded hosts has changed.
    *
-   * @param excluded those that are left out, or only probed, and why
+   * @param excluded the hosts that are excluded or only receive probe tasks, with the reasons
    */
   record TrustChanged(Map<NodeName, String> excluded) implements HomeEffect {
     /** Copies the map. */
@@ -73,10 +72,10 @@ public sealed interface HomeEffect {
   }
 
   /**
-   * What waits has changed: tell the scheduler the new heads.
+   * Sends the scheduler the new queue heads.
    *
-   * @param silent hosts at which a lease has just lapsed by their silence: they may be gone before
-   *     the cluster knows it, and what they invited to stands no longer
+   * @param silent hosts whose lease has just expired for lack of reports. They may be down before
+   *     the cluster detects it, so their capacity offers are no longer valid
    */
   record QueueChanged(Set<NodeName> silent) implements HomeEffect {
     /** Copies the set. */
@@ -84,7 +83,7 @@ public sealed interface HomeEffect {
       silent = Set.copyOf(silent);
     }
 
-    /** Nobody is silent. */
+    /** Creates a notification with no unreachable hosts. */
     public QueueChanged() {
       this(Set.of());
     }

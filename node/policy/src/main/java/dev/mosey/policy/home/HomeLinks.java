@@ -29,19 +29,23 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What a home has heard of hosts, and granted them, since its opening. Nothing of it is journalled:
- * the next reports bring it back, and leases of an earlier opening are waited for.
+ * A home's in-memory state about its hosts: the reports received and leases granted since the job
+ * records were opened.
+ *
+ * <p>None of this state is durable. After a restart the next reports rebuild it, and the home waits
+ * for any earlier leases to expire.
  */
 public final class HomeLinks {
-  /** Of less memory no machine runs short. */
+  /** Peak memory usage below this is too small to matter for placement, and is not recorded. */
   private static final long LARGE_BYTES = 256 << 20;
 
-  /** So many refusals give up an image that is kept at home, and sound there. */
+  /**
+   * The number of {@code NO_IMAGE} refusals after which an image is abandoned even though the
+   * home's copy is intact.
+   */
   static final int NO_IMAGE_MAX = 3;
 
-  /**
-   * Once its node is a member, so long it may take until every host has found that and reported.
-   */
+  /** The time that hosts may need to discover this home and report after it joins the cluster. */
   private static final long FIRST_REPORTS_MILLIS = 3_000;
 
   private final long openedMillis;
@@ -51,7 +55,7 @@ public final class HomeLinks {
   private final GrantedLeases<TaskKey> leases;
   private final Map<TaskKey, Integer> ran = new HashMap<>();
 
-  /** By job; what is not known after a restart is learnt anew. */
+  /** Peak memory usage by job number. Measured again after a restart. */
   private final Map<Long, Long> peaks = new HashMap<>();
 
   private final Map<TaskKey, Lack> lacks = new HashMap<>();
@@ -59,7 +63,10 @@ public final class HomeLinks {
   private final Map<TaskKey, Fetch> fetches = new HashMap<>();
   private final Map<Long, Map<NodeName, Refusal>> refusals = new HashMap<>();
 
-  /** The same of hosts that run nothing of a user: one refusal counts for all of the jobs. */
+  /**
+   * Refusals from hosts that cannot run a user's tasks, by user. One refusal applies to all jobs of
+   * that user.
+   */
   private final Map<String, Map<NodeName, Refusal>> lackedUsers = new HashMap<>();
 
   private final Map<JobId, BooksCommand.DependencyEnded> news = new HashMap<>();
@@ -72,24 +79,27 @@ public final class HomeLinks {
   private long joinedMillis = Long.MIN_VALUE;
 
   /**
-   * A host's word that it lacks what a job needs.
+   * Records that a host lacks something that a job needs.
    *
-   * @param code which
-   * @param why in its words
-   * @param untilMillis when it is tried again, boot-time milliseconds
+   * @param code the kind of refusal
+   * @param why the host's explanation
+   * @param untilMillis when the host may be tried again, in boot-time milliseconds
    */
   public record Refusal(RefusalCode code, String why, long untilMillis) {}
 
-  /** An image on its way here. */
+  /** The state of an image transfer to this home. */
   record Fetch(int incarnation, Image image, int failures, boolean underWay) {}
 
-  /** By whom one image, or null for what its job names, could not be had: see {@link #noImage}. */
+  /**
+   * The hosts that failed to fetch an image, or the job's inputs if {@code image} is null. See
+   * {@link #noImage}.
+   */
   private record Lack(Blob image, List<NodeName> hosts) {}
 
-  /** An order that is repeated for a while. */
+  /** An order that is resent until {@code untilMillis}. */
   record Wish(TaskKey task, Order order, long untilMillis) {}
 
-  /** Nothing heard and nothing granted. */
+  /** Creates the initial state, with no reports and no leases. */
   public HomeLinks(
       LeaseRules leaseRules,
       SafetyRules rules,
@@ -122,7 +132,7 @@ public final class HomeLinks {
     this.leases = leases;
   }
 
-  /** An independent copy. */
+  /** Returns a deep copy. */
   public HomeLinks copy() {
     HomeLinks copy =
         new HomeLinks(
@@ -149,17 +159,20 @@ public final class HomeLinks {
     return copy;
   }
 
-  /** What users have and want at all other homes, as far as those have told. */
+  /** Sets each user's load and demand at all other homes, as last reported by them. */
   public void usersElsewhere(Map<String, UserLoad> users) {
     elsewhere = Map.copyOf(users);
   }
 
-  /** When this daemon came into a cluster, boot-time milliseconds; the largest long: not yet. */
+  /**
+   * Sets when this daemon joined a cluster, in boot-time milliseconds. {@code Long.MAX_VALUE} means
+   * that it has not joined yet.
+   */
   public void joined(long bootMillis) {
     joinedMillis = bootMillis;
   }
 
-  /** Whether a host that has something to say could have said it by now. */
+  /** True once every host has had enough time to send its first report. */
   boolean couldHaveHeard(ClockReading now) {
     return now.bootMillis() - FIRST_REPORTS_MILLIS >= joinedMillis;
   }
@@ -169,14 +182,14 @@ public final class HomeLinks {
   }
 
   /**
-   * What a report says to these books. A host that obeys others under this home's name takes
-   * nothing from here, and what it runs is theirs, whatever its number.
+   * Removes the guests from a report if the host is bound to different job records with this home's
+   * name. Such a host ignores this home's orders, and its job numbers refer to other jobs.
    */
   private Report ofTheseBooks(Report report, BooksId own) {
     BooksId obeyed = report.books();
     NodeName node = report.host().node();
     boolean others = obeyed != null && !own.isKnownAs(obeyed);
-    // Once those are forgotten, the next orders are obeyed.
+    // Once the other records have been forgotten, the host accepts the next orders.
     trust.obeysOthers(node, others && !obeyed.isForgotten() ? own.home() : null);
     return others
         ? new Report(report.host(), report.seq(), obeyed, List.of(), true, report.continues())
@@ -185,11 +198,11 @@ public final class HomeLinks {
   }
 
   /**
-   * Notes a report.
+   * Records a report.
    *
-   * @param own identity of these books
-   * @return what it says to them; null when it is not newer than what was read, or from another
-   *     machine in the same session, and must be ignored
+   * @param own the ID of the local job records
+   * @return the part of the report that concerns these records, or null if the report is stale or
+   *     comes from another machine with the same session
    */
   Report heard(Report report, BooksId own, ClockReading now) {
     if (isStale(report)) {
@@ -208,14 +221,14 @@ public final class HomeLinks {
             && (report.seq() <= link.reportSeq() || link.isHeard() && link.isFromAnother(report));
   }
 
-  /** Whether it says anything new to these books; it is not noted. */
+  /** True if the report is new and concerns these job records. Does not record the report. */
   boolean isNews(Report report, BooksId own) {
     HostLink link = hosts.get(report.host().node());
     boolean others = report.books() != null && !own.isKnownAs(report.books());
     return !isStale(report) && !others && (link == null || !link.isFromAnother(report));
   }
 
-  /** The host lives; what it said is yet to be read. */
+  /** Records that the host is alive, before its report is processed. */
   void spoke(HostId host, ClockReading now) {
     HostLink link = hosts.get(host.node());
     if (link != null && link.isHeard() && link.host().equals(host)) {
@@ -223,7 +236,7 @@ public final class HomeLinks {
     }
   }
 
-  /** The link to this node, brought to this session when it is newer. */
+  /** Returns the link to a host, creating it or advancing it to a newer session if needed. */
   HostLink link(HostId host) {
     HostLink link = hosts.computeIfAbsent(host.node(), node -> new HostLink(host));
     if (link.host().session() < host.session()) {
@@ -232,12 +245,12 @@ public final class HomeLinks {
     return link;
   }
 
-  /** What is known of a node, or null. */
+  /** Returns the link to a node, or null if there is none. */
   public HostLink host(NodeName node) {
     return hosts.get(node);
   }
 
-  /** Whether a node spoke within the shortest lease: it is asked, not given up. */
+  /** True if the node has reported within the minimum lease duration. */
   boolean speaks(NodeName node, BooksLimits limits, ClockReading now) {
     HostLink link = hosts.get(node);
     return link != null
@@ -245,56 +258,56 @@ public final class HomeLinks {
         && now.bootMillis() - link.receivedMillis() < limits.leaseMillisMin();
   }
 
-  /** Every node of which something is known, by name. */
+  /** Returns the links to all known hosts, ordered by name. */
   public Collection<HostLink> hosts() {
     return Collections.unmodifiableCollection(hosts.values());
   }
 
-  /** When these books were opened, boot-time milliseconds. */
+  /** Returns when the job records were opened, in boot-time milliseconds. */
   public long openedMillis() {
     return openedMillis;
   }
 
-  /** The leases that were granted since the opening. */
+  /** Returns the leases granted since the job records were opened. */
   public GrantedLeases<TaskKey> leases() {
     return leases;
   }
 
-  /** On which hosts everything fails. */
+  /** Returns the circuit breaker that excludes failing hosts. */
   public HostCircuitBreaker trust() {
     return trust;
   }
 
-  /** Which ends wait for what their tasks leave. */
+  /** Returns the task exits that are waiting for file delivery. */
   PendingDeliveries deliveries() {
     return deliveries;
   }
 
-  /** Which jobs can begin nowhere. */
+  /** Returns the jobs that cannot start because an input is lost. */
   LostInputs lostInputs() {
     return lostInputs;
   }
 
-  /** How long leases are waited for. */
+  /** Returns the lease timing rules. */
   public LeaseRules leaseRules() {
     return leaseRules;
   }
 
-  /** Which rules are in force. */
+  /** Returns the safety rules in effect. */
   public SafetyRules rules() {
     return rules;
   }
 
   /**
-   * When the task's present incarnation is given up if its host is not heard: every lease of it has
-   * lapsed for certain, and its host had a lease's time to say that it has it. Boot-time
-   * milliseconds.
+   * Returns when the task's current attempt counts as lost if its host does not report, in
+   * boot-time milliseconds. By then all its leases have expired, and the host has had one lease
+   * duration to acknowledge the task.
    */
   public long lapsesAt(TaskKey task, TaskState element, long leaseMillis) {
     GrantedLeases.Grant grant = leases.of(task, element.incarnation());
     long patience = leaseRules.homeWaits(leaseMillis);
     if (grant == null || grant.placedMillis() == Long.MIN_VALUE) {
-      // An earlier opening may have granted as late as its end.
+      // A lease may have been granted just before the job records were reopened.
       long opened = rules.homeWaitsAfterOpening() ? openedMillis + patience : openedMillis;
       return grant == null ? opened : Math.max(opened, grant.untilMillis());
     }
@@ -302,9 +315,9 @@ public final class HomeLinks {
   }
 
   /**
-   * Whether a host that speaks does not take what it was given: it has had a lease's time and more,
-   * and holds nothing of it. From then on it is granted nothing, so that the task can go elsewhere
-   * when the last lease has lapsed.
+   * True if the host is reporting but has not acknowledged the task for more than a lease duration.
+   * The home then stops granting leases, so that the task can be placed elsewhere when the last one
+   * expires.
    */
   boolean isNotTaken(Books books, TaskKey task, ClockReading now) {
     TaskState element = books.elementOf(task);
@@ -323,13 +336,16 @@ public final class HomeLinks {
     return now.bootMillis() >= placed + patience;
   }
 
-  /** Whether it is to be given up for that: no lease of it is left. */
+  /** True if the task is unacknowledged and its last lease has expired. */
   boolean isGivenUp(Books books, TaskKey task, ClockReading now) {
     return isNotTaken(books, task, now)
         && now.bootMillis() >= lapsesAt(task, books.elementOf(task), leaseOf(books, task));
   }
 
-  /** 0 for guests of this home's own node, which die with it, unless its books may go elsewhere. */
+  /**
+   * Returns the task's lease duration. Tasks on the home's own node die with it and need no lease
+   * (0), unless another node can take over the job records.
+   */
   long leaseOf(Books books, TaskKey task) {
     boolean own = books.elementOf(task).host().node().equals(books.openedBy().node());
     if (own && !leaseRules.ownToo() || !rules.leases()) {
@@ -339,8 +355,8 @@ public final class HomeLinks {
   }
 
   /**
-   * Before this a job that was in a backup may run where the lost books sent it, whatever the
-   * backup says: boot-time milliseconds; the past for every other job.
+   * Returns the time until which a job restored from a backup may still be running on an unknown
+   * host, in boot-time milliseconds. For other jobs the time lies in the past.
    */
   long settlesAt(Books books, Job job) {
     return books.fromBackup().has(job.number())
@@ -348,12 +364,12 @@ public final class HomeLinks {
         : Long.MIN_VALUE;
   }
 
-  /** Length of a job's lease. */
+  /** Returns a job's lease duration in milliseconds. */
   public static long leaseOf(JobSpec spec, BooksLimits limits) {
     return spec.leaseMillis() > 0 ? spec.leaseMillis() : limits.leaseMillisDefault();
   }
 
-  /** Whether a host has said of this incarnation that it ran. */
+  /** True if a host has reported that this attempt started. */
   public boolean hasRun(TaskKey task, int incarnation) {
     return ran.getOrDefault(task, 0) >= incarnation;
   }
@@ -362,7 +378,7 @@ public final class HomeLinks {
     ran.merge(task, incarnation, Math::max);
   }
 
-  /** Which nodes have said that they lack what the job needs; expired words are left out. */
+  /** Returns the unexpired refusals that apply to a job, by node. */
   public Map<NodeName, Refusal> refusals(Job job, ClockReading now) {
     Map<NodeName, Refusal> known = refusals.getOrDefault(job.number(), Map.of());
     Map<NodeName, Refusal> ofUser = lackedUsers.getOrDefault(job.spec().user(), Map.of());
@@ -383,15 +399,15 @@ public final class HomeLinks {
     lackedUsers.computeIfAbsent(user, u -> new TreeMap<>()).put(node, refusal);
   }
 
-  /** How often an image of the task could not be brought here, since the last success. */
+  /** Returns the number of consecutive failures to fetch the task's image. */
   public int fetchFailures(TaskKey task) {
     Fetch fetch = fetches.get(task);
     return fetch == null ? 0 : fetch.failures();
   }
 
   /**
-   * Which hosts said that they could not get what the task was to begin with, one for each time
-   * that counts. One host alone never gives an image up: the trouble may be its own.
+   * Returns the hosts that failed to fetch the task's image or inputs, with one entry per counted
+   * failure. A single host never reaches the limit, because the problem may be local to that host.
    */
   public List<NodeName> noImage(TaskKey task) {
     Lack lack = lacks.get(task);
@@ -420,7 +436,7 @@ public final class HomeLinks {
     return restoreFailures.get(task);
   }
 
-  /** These bytes are damaged at home: no host is to blame for having failed to get them. */
+  /** Clears the hosts' failures to fetch an image, after the home's copy has proved corrupt. */
   void lostImage(TaskKey task, Blob image) {
     Lack lack = lacks.get(task);
     if (lack == null || !image.equals(lack.image())) {
@@ -435,7 +451,9 @@ public final class HomeLinks {
         .forEach(ofJob::remove);
   }
 
-  /** What the job names is damaged at home: no host is to blame for having failed to get it. */
+  /**
+   * Records that a job's input is corrupt at the home, and clears the hosts' failures to fetch it.
+   */
   void lostInput(long job, Reason why) {
     lostInputs.lost(job, why);
     trust.forgive(task -> task.job() == job);
@@ -453,7 +471,7 @@ public final class HomeLinks {
     fetches.put(task, fetch);
   }
 
-  /** What became of a job on which others hang, or null. */
+  /** Returns the queried outcome of a dependency, or null. */
   BooksCommand.DependencyEnded news(JobId job) {
     return news.get(job);
   }
@@ -462,7 +480,7 @@ public final class HomeLinks {
     news.put(what.job(), what);
   }
 
-  /** Notes that it was asked for; false when it was before. */
+  /** Marks a dependency as queried. Returns false if it was already marked. */
   boolean ask(JobId job) {
     return asked.add(job);
   }
@@ -471,7 +489,7 @@ public final class HomeLinks {
     wishes.add(wish);
   }
 
-  /** The wishes for this process; those whose time is over are dropped. */
+  /** Returns the pending orders for a task, and drops all expired ones. */
   List<Wish> wishes(ProcessId id, ClockReading now) {
     if (wishes.isEmpty()) {
       return List.of();
@@ -480,7 +498,7 @@ public final class HomeLinks {
     return wishes.stream().filter(wish -> wish.order().id().equals(id)).toList();
   }
 
-  /** The task is not with a host any more: what was granted and wished for it is of no use. */
+  /** Drops the leases and pending orders of a task that has left its host. */
   void left(TaskKey task) {
     leases.forget(task);
     if (!wishes.isEmpty()) {
@@ -488,7 +506,7 @@ public final class HomeLinks {
     }
   }
 
-  /** The task is over. */
+  /** Drops all state of a finished task. */
   void ended(TaskKey task) {
     left(task);
     fetches.remove(task);
@@ -498,21 +516,21 @@ public final class HomeLinks {
     deliveries.ended(task);
   }
 
-  /** The job is over. */
+  /** Drops all state of a finished job. */
   void endedJob(long job) {
     refusals.remove(job);
     lostInputs.forget(job);
     peaks.remove(job);
   }
 
-  /** A task of this job has used so much memory. */
+  /** Records the memory usage of one of the job's tasks. */
   void used(long job, long bytes) {
     if (bytes >= LARGE_BYTES) {
       peaks.merge(job, bytes, Math::max);
     }
   }
 
-  /** The most memory that a process of a task of this job has used; 0 = little, or not known. */
+  /** Returns the peak memory usage of any process of the job, or 0 if it is small or unknown. */
   public long peakBytes(long job) {
     return peaks.getOrDefault(job, 0L);
   }

@@ -8,14 +8,16 @@ import dev.mosey.protocol.wire.Report;
 import java.util.List;
 
 /**
- * A home as one machine: its durable {@link Books} and the {@link HomeLinks} to its hosts.
+ * The state machine of a home, consisting of the durable {@link Books} and the in-memory {@link
+ * HomeLinks}.
  *
- * <p>A turn takes a batch of commands and applies in memory what they lead to, so that each command
- * sees the ones before it. What it returns is to be done in this order: journal and sync the events
- * as one record, then answer, then execute the effects. When the write fails the machine is void:
- * nothing may be answered or sent, and the books are opened again from the journal. Events read
- * from the journal are given to {@link Books#apply} before the machine is made; those of a turn are
- * not applied again.
+ * <p>Commands are processed in batches and applied in memory, so each command sees the effects of
+ * earlier ones. The caller must write and sync the events as one record, then send the replies,
+ * then execute the effects. If the write fails, the caller must send nothing, discard the machine
+ * and recover from the journal.
+ *
+ * <p>Replayed events go to {@link Books#apply} before the machine is created. The events of a batch
+ * must not be applied again.
  */
 public final class HomeMachine {
   private final Books books;
@@ -23,12 +25,13 @@ public final class HomeMachine {
   private BooksId written;
 
   /**
-   * Round recovered books. The first command must be {@link BooksCommand.Open}.
+   * Creates a state machine for recovered job records. The first command must be {@link
+   * BooksCommand.Open}.
    *
-   * @param books as the snapshot and the journal have them
-   * @param lease how long leases are waited for
-   * @param rules {@link SafetyRules#SAFE}
-   * @param now when these books were recovered: leases granted before are waited for from here
+   * @param books the state recovered from the snapshot and the journal
+   * @param lease the lease timing rules
+   * @param rules {@link SafetyRules#SAFE}, except in tests
+   * @param now the recovery time, at which the wait for earlier leases starts
    */
   public HomeMachine(Books books, LeaseRules lease, SafetyRules rules, ClockReading now) {
     this(books, new HomeLinks(lease, rules, books.limits().trust(), now));
@@ -39,35 +42,37 @@ public final class HomeMachine {
     this.links = links;
   }
 
-  /** An independent copy. */
+  /** Returns a deep copy. */
   public HomeMachine copy() {
     HomeMachine copy = new HomeMachine(books.copy(), links.copy());
     copy.written = written;
     return copy;
   }
 
-  /** The books, for reading between two turns. */
+  /** Returns the job records. Read them only between batches. */
   public Books books() {
     return books;
   }
 
-  /** What was heard of hosts, for reading between two turns. */
+  /** Returns the in-memory host state. Read it only between batches. */
   public HomeLinks links() {
     return links;
   }
 
-  /** State, queue and reasons as users see them, for reading between two turns. */
+  /** Returns a view of task states, the queue and pending reasons. Read it only between batches. */
   public BooksView view() {
     return new BooksView(books, links);
   }
 
   /**
-   * Answers a report while the write of the last turn is under way, however long it takes: leases
-   * that are on the disk, and that this turn leaves as they are, go on. Nothing new is granted and
-   * nothing else is said; the report is to be given to the next turn all the same.
+   * Renews leases while the previous batch is still being written, so that a slow disk does not
+   * make them expire. Renews only placements that are already durable and that the batch leaves
+   * unchanged, and sends no other orders. The caller must still include the report in the next
+   * batch.
    */
   public List<HomeEffect> renew(Report report, ClockReading now) {
-    // No host may obey an opening that is not on the disk: it could be lost, and its number reused.
+    // Hosts must not see an ID that is not durable yet, because a crash could cause it to be
+    // reused.
     boolean opened = written != null && written.equals(books.id());
     if (!opened || !links.isNews(report, books.id())) {
       return List.of();
@@ -77,8 +82,8 @@ public final class HomeMachine {
   }
 
   /**
-   * Takes a batch, once the turn before is on the disk. An empty one is allowed: it settles what
-   * recovery left open.
+   * Processes a batch of commands. The previous batch must already be durable. An empty batch
+   * completes any work left over from recovery.
    */
   public BatchResult turn(List<BooksCommand> commands, ClockReading now) {
     written = books.openedBy() == null ? null : books.id();

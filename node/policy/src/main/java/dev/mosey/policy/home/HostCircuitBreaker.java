@@ -13,12 +13,14 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * On which hosts everything fails, as far as one home has seen. Counted are tasks that in a row
- * failed to start on a host or failed at once, with nothing going well there in between. A failure
- * that other hosts had as well is the job's own; so it counts each task of a job that went well
- * elsewhere, and of other jobs each job once and only while something goes well elsewhere. A host
- * on which enough has failed is left out, and let back in by a probe: one task at a time, after a
- * pause that doubles up to a bound. Times are boot-time milliseconds. Nothing of it is durable.
+ * Excludes hosts on which the tasks of one home keep failing.
+ *
+ * <p>The breaker counts consecutive tasks that fail to start or fail immediately on a host.
+ * Failures of a job that also fails elsewhere are ignored. If the job has succeeded elsewhere, each
+ * task counts. Any other job counts once, and only while some task succeeds on another host.
+ *
+ * <p>An excluded host receives one probe task at a time, with exponential backoff, and is
+ * readmitted when a task succeeds. Times are in boot-time milliseconds. The state is not durable.
  */
 public final class HostCircuitBreaker {
   private static final int FAILURES_KEPT = 100;
@@ -26,20 +28,21 @@ public final class HostCircuitBreaker {
   private static final int DOUBLINGS_MAX = 20;
 
   /**
-   * When a host is left out.
+   * The settings of the circuit breaker.
    *
-   * @param after so many failures in a row; 0 = never
-   * @param atOnceMillis who fails later than this after its start has run: the host is in order
-   * @param memoryMillis older failures, and what went well longer ago, say nothing
-   * @param pauseMillis before the first probe
-   * @param pauseMaxMillis to which it doubles with each probe that fails
+   * @param after the number of consecutive failures that excludes a host; 0 disables the breaker
+   * @param atOnceMillis a task that runs longer than this shows that the host works, even if it
+   *     then fails
+   * @param memoryMillis failures and successes older than this are ignored
+   * @param pauseMillis the delay before the first probe; doubles with each failed probe
+   * @param pauseMaxMillis the maximum delay between probes
    */
   public record Rules(
       int after, long atOnceMillis, long memoryMillis, long pauseMillis, long pauseMaxMillis) {}
 
   private record Failure(TaskKey task, long atMillis, String why) {}
 
-  /** What is known of one host. */
+  /** The recent failures and probe state of one host. */
   private static final class Track {
     private final List<Failure> failures = new ArrayList<>();
     private long wentWellMillis = Long.MIN_VALUE;
@@ -68,7 +71,7 @@ public final class HostCircuitBreaker {
   private final Map<NodeName, String> strangers = new TreeMap<>();
   private Set<NodeName> toldClosed = Set.of();
 
-  /** Nothing is held against anybody. */
+  /** Creates a circuit breaker with no recorded failures. */
   public HostCircuitBreaker(Rules rules) {
     this.rules = rules;
   }
@@ -82,15 +85,15 @@ public final class HostCircuitBreaker {
     return copy;
   }
 
-  /** Whether who ran for so long before it failed has failed at once. */
+  /** True if a failure after this run time counts as immediate. */
   boolean isAtOnce(long ranMillis) {
     return ranMillis <= rules.atOnceMillis();
   }
 
   /**
-   * A task failed to start on this host, or at once.
+   * Records that a task failed to start, or failed immediately, on a host.
    *
-   * @param why one line
+   * @param why a one-line description of the failure
    */
   void failed(NodeName node, TaskKey task, String why, long nowMillis) {
     if (rules.after() == 0) {
@@ -112,7 +115,9 @@ public final class HostCircuitBreaker {
     judge(nowMillis);
   }
 
-  /** The same failed on another host: then it says nothing about any of them. */
+  /**
+   * If the job has also failed on another host, clears its failures on all hosts and returns true.
+   */
   private boolean isItsOwnFault(NodeName node, long job) {
     boolean elsewhere = false;
     for (Map.Entry<NodeName, Track> entry : tracks.entrySet()) {
@@ -127,7 +132,7 @@ public final class HostCircuitBreaker {
     return elsewhere;
   }
 
-  /** That these tasks failed was no fault of their hosts. */
+  /** Clears the failures of the matching tasks, which their hosts did not cause. */
   void forgive(Predicate<TaskKey> tasks) {
     tracks.values().forEach(track -> track.failures.removeIf(old -> tasks.test(old.task())));
     letInTheInnocent();
@@ -141,7 +146,7 @@ public final class HostCircuitBreaker {
     }
   }
 
-  /** A task ended well on this host, or ran there for longer than a moment. */
+  /** Records that a task succeeded on a host, or ran long enough to show that the host works. */
   void wentWell(NodeName node, TaskKey task, long nowMillis) {
     if (rules.after() == 0) {
       return;
@@ -161,7 +166,7 @@ public final class HostCircuitBreaker {
     judge(nowMillis);
   }
 
-  /** By hand: what was held against it is forgotten. */
+  /** Clears a host's failures and readmits it at the operator's request. */
   void trust(NodeName node) {
     Track track = tracks.get(node);
     if (track != null) {
@@ -234,9 +239,9 @@ public final class HostCircuitBreaker {
   }
 
   /**
-   * Whether a host obeys other books under the name of a home.
+   * Records whether a host is bound to different job records with this home's name.
    *
-   * @param home that name; null: it obeys these books, or whichever speak next
+   * @param home the home's name, or null if the host accepts this home's orders
    */
   void obeysOthers(NodeName node, NodeName home) {
     if (home == null) {
@@ -252,7 +257,10 @@ public final class HostCircuitBreaker {
     }
   }
 
-  /** How many tasks may be placed there now: 0, 1 (a probe), or as many as there is room for. */
+  /**
+   * Returns how many tasks may be placed on the host: 0, 1 for a probe, or {@code
+   * Integer.MAX_VALUE}.
+   */
   int room(NodeName node, long nowMillis) {
     if (strangers.containsKey(node)) {
       return 0;
@@ -264,7 +272,7 @@ public final class HostCircuitBreaker {
     return track.probe == null && nowMillis >= track.probeAtMillis ? 1 : 0;
   }
 
-  /** A task was placed there: it is the probe if the host is left out. */
+  /** Records a placement. On an excluded host, the task becomes the probe. */
   void placed(NodeName node, TaskKey task, long nowMillis) {
     Track track = tracks.get(node);
     if (track != null && track.excluded != null) {
@@ -273,7 +281,7 @@ public final class HostCircuitBreaker {
     }
   }
 
-  /** The task is not there any more, whatever the reason: it is no probe any more. */
+  /** Records that a task has left its host. If the task was a probe, schedules the next one. */
   void left(TaskKey task, long nowMillis) {
     for (Track track : tracks.values()) {
       if (task.equals(track.probe)) {
@@ -283,9 +291,7 @@ public final class HostCircuitBreaker {
     }
   }
 
-  /**
-   * The task runs there; who runs for longer than a moment has proved that the host is in order.
-   */
+  /** Records that a task is running. A probe that runs long enough readmits its host. */
   void runs(NodeName node, TaskKey task, long nowMillis) {
     Track track = tracks.get(node);
     if (track != null
@@ -295,7 +301,7 @@ public final class HostCircuitBreaker {
     }
   }
 
-  /** Whether other hosts than at the last call take nothing now. */
+  /** True if the set of hosts that accept no tasks has changed since the last call. */
   boolean hasChanged(long nowMillis) {
     Set<NodeName> now = closed(nowMillis).keySet();
     boolean changed = !now.equals(toldClosed);
@@ -303,7 +309,7 @@ public final class HostCircuitBreaker {
     return changed;
   }
 
-  /** Why each host that takes nothing now is left out. */
+  /** Returns the excluded hosts that are not due for a probe, with the reasons. */
   public Map<NodeName, String> closed(long nowMillis) {
     Map<NodeName, String> result = new TreeMap<>();
     excluded()
@@ -316,7 +322,7 @@ public final class HostCircuitBreaker {
     return result;
   }
 
-  /** Why each host that is left out, or only probed, is so. */
+  /** Returns all excluded hosts, including those due for a probe, with the reasons. */
   public Map<NodeName, String> excluded() {
     Map<NodeName, String> result = new TreeMap<>();
     tracks.forEach(

@@ -8,7 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a home has heard of one node since its opening. Read outside this package only. */
+/**
+ * The latest report that a home has received from one host since the job records were opened.
+ * Read-only outside this package.
+ */
 public final class HostLink {
   private HostId host;
   private long reportSeq;
@@ -36,14 +39,14 @@ public final class HostLink {
     return copy;
   }
 
-  /** The node in its newest session that is known. */
+  /** Returns the node and its latest known session. */
   public HostId host() {
     return host;
   }
 
   /**
-   * Whether what was given to this host may be there now: it is the session that was heard, or one
-   * whose guests were handed on to it.
+   * True if the given session is the current one, or an earlier one that handed its guests over to
+   * the current one.
    */
   public boolean holds(HostId given) {
     return given.node().equals(host.node())
@@ -52,54 +55,57 @@ public final class HostLink {
   }
 
   /**
-   * The oldest session about which this machine can say that nothing of it runs any more; 0 = every
-   * one. Another machine had the name before: it may only be cut off, and run on under its leases.
+   * Returns the oldest session for which this machine can confirm that a task has stopped, or 0 for
+   * all sessions. Earlier sessions belong to another machine with the same name, which may only be
+   * partitioned and still hold leases.
    */
   public long answersSince() {
     return answersSince;
   }
 
-  /** Whether this is from another machine than the report before it. */
+  /** True if the report comes from a different machine than the previous one. */
   boolean isFromAnother(Report report) {
     return machine != null && report.machine() != null && !machine.equals(report.machine());
   }
 
-  /** The oldest session whose guests may be there now. */
+  /** Returns the oldest session whose guests may still be on the host. */
   public long continues() {
     return continues;
   }
 
-  /** Number of the newest report read of this session; 0 = none. */
+  /**
+   * Returns the sequence number of this session's latest processed report, or 0 if there is none.
+   */
   public long reportSeq() {
     return reportSeq;
   }
 
-  /** When it, or a later one that is not read yet, was received, boot-time milliseconds. */
+  /** Returns when the latest report arrived, processed or not, in boot-time milliseconds. */
   public long receivedMillis() {
     return receivedMillis;
   }
 
-  /** Whether a report of this session was read. */
+  /** True if a report from this session has been processed. */
   public boolean isHeard() {
     return reportSeq > 0;
   }
 
-  /** Every process of which the newest report held something. */
+  /** Returns the tasks listed in the latest report. */
   public Collection<ProcessId> processes() {
     return guests.keySet();
   }
 
-  /** What the newest report held of this process, by incarnation. */
+  /** Returns the latest report's entries for a task, ordered by attempt. */
   public List<Report.Guest> guests(ProcessId id) {
     return guests.getOrDefault(id, List.of());
   }
 
-  /** Whether the host has said that it holds nothing of this incarnation. */
+  /** True if the latest report is complete and does not list this attempt. */
   boolean lacks(ProcessId id, int incarnation) {
     return isHeard() && !partial && guest(id, incarnation) == null;
   }
 
-  /** What the newest report held of this incarnation, or null. */
+  /** Returns the latest report's entry for an attempt, or null. */
   public Report.Guest guest(ProcessId id, int incarnation) {
     for (Report.Guest guest : guests(id)) {
       if (guest.incarnation() == incarnation) {

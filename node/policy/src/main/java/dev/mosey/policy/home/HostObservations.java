@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** What a report says that is not journalled: what ran, and what speaks against its host. */
+/**
+ * Records the parts of a host report that are not written to the journal: which attempts have
+ * started, refusals, and results for the circuit breaker.
+ */
 final class HostObservations {
   private final Books books;
   private final HomeLinks links;
@@ -26,7 +29,9 @@ final class HostObservations {
     this.now = now;
   }
 
-  /** Notes it in the links; returns what is to be looked into. */
+  /**
+   * Records a report in {@link HomeLinks}, and returns the image and input checks that it triggers.
+   */
   List<HomeEffect> note(Report report) {
     NodeName node = report.host().node();
     for (Report.Guest guest : report.guests()) {
@@ -69,8 +74,8 @@ final class HostObservations {
         if (refused.code() == RefusalCode.NOT_ABLE) {
           failedToStart(task, node, refused);
         }
-        // Whose disk stays full lets nobody in, whatever is remembered here. And what has run needs
-        // nothing new: what it misses was there, and may come back at any time.
+        // Retry these cases sooner. A host whose disk stays full stops accepting tasks by itself. A
+        // task that has run before lacks something that once existed and may return at any time.
         boolean soon = refused.code() == RefusalCode.NO_SPACE || element.image() != null;
         long millis =
             soon ? books.limits().retry().elsewhereMillis() : books.limits().refusalMillis();
@@ -102,7 +107,7 @@ final class HostObservations {
     }
   }
 
-  /** The job is not offered to that host for so long. */
+  /** Stops offering the job to the host for the given time. */
   private void rests(TaskKey task, NodeName node, GuestState.Refused refused, long millis) {
     long until = now.bootMillis() + millis;
     links.refused(task.job(), node, new HomeLinks.Refusal(refused.code(), refused.why(), until));
@@ -112,7 +117,7 @@ final class HostObservations {
     Image image = element.image();
     boolean atHome = image != null && image.at().equals(books.home());
     if (atHome && !element.keeps(image) || links.lostInputs().has(task.job())) {
-      return; // it was found damaged here meanwhile: the host is not to blame
+      return; // The home's copy has since proved corrupt, so the host is not at fault.
     }
     failedToStart(task, node, refused);
     links.lackedImage(task, image, node);
@@ -129,10 +134,10 @@ final class HostObservations {
     }
   }
 
-  /** What an end says about its host. */
+  /** Reports a task's exit to the circuit breaker. */
   private void ended(TaskKey task, TaskState element, NodeName node, GuestState.Ended ended) {
     Exit exit = ended.exit();
-    // Who was stopped for a limit, or by hand, says nothing.
+    // A task that was cancelled or hit a limit says nothing about the host's health.
     if (!element.isPlaced() || element.cancelled() || exit.cause() != null) {
       return;
     }

@@ -7,7 +7,7 @@ import dev.mosey.protocol.wire.Report.GuestState;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Which images that hosts have made are brought home, one of a task at a time. */
+/** Decides which images the home fetches from its hosts, at most one per task at a time. */
 final class ImageFetches {
   private final Books books;
   private final HomeLinks links;
@@ -17,7 +17,7 @@ final class ImageFetches {
     this.links = links;
   }
 
-  /** What is to be fetched now of what this host has said last. */
+  /** Returns the fetches to start for the images in the host's latest report. */
   List<HomeEffect> of(HostLink host) {
     List<HomeEffect> fetches = new ArrayList<>();
     for (ProcessId id : host.processes()) {
@@ -49,7 +49,10 @@ final class ImageFetches {
     };
   }
 
-  /** Whether it is fetched from now on: not while another is, nor after too many failures. */
+  /**
+   * Marks a fetch as started. Returns false if the task has a fetch in progress or this image has
+   * failed too often.
+   */
   private boolean begins(TaskKey task, int incarnation, Image image) {
     HomeLinks.Fetch last = links.fetch(task);
     boolean same = last != null && last.image().equals(image);
@@ -61,7 +64,7 @@ final class ImageFetches {
     return true;
   }
 
-  /** It is here, or could not be brought. */
+  /** Records the success or failure of a fetch. */
   void ended(ProcessId id, int incarnation, boolean kept) {
     TaskKey task = books.taskOf(id);
     HomeLinks.Fetch fetch = task == null ? null : links.fetch(task);

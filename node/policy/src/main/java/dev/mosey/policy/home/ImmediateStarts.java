@@ -7,12 +7,15 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Who is to start whatever the load without anybody's word: the first tasks of each user, and the
- * first urgent ones ({@link BooksLimits.StartNow}). It keeps count of those that do, so that no
- * command looks at all jobs; while the rules are off it does nothing at all.
+ * Selects the jobs that automatically start regardless of load: each user's first tasks and the
+ * first urgent tasks (see {@link BooksLimits.StartNow}). Keeps running totals so that no command
+ * scans all jobs. Does nothing if both quotas are 0.
  */
 final class ImmediateStarts {
-  /** So many jobs of a user are looked at: a large array does not stand in the way of the next. */
+  /**
+   * The number of jobs examined per user and priority, so that a large array does not block the
+   * jobs after it.
+   */
   private static final int LOOK = 8;
 
   private static final Tally NONE = new Tally(0, 0);
@@ -20,13 +23,16 @@ final class ImmediateStarts {
   private final BooksLimits.StartNow rules;
   private final Map<String, Tally> users = new HashMap<>();
 
-  /** Tasks of a user that run or are to start now; and how many of them whatever the load. */
+  /**
+   * Counts a user's tasks that are running or about to start, and how many of those are immediate
+   * starts.
+   */
   private record Tally(int all, int now) {
     Tally plus(int more, boolean areNow) {
       return new Tally(all + more, areNow ? now + more : now);
     }
 
-    /** Those that start now though the user has had his own share of that. */
+    /** Returns the number of immediate starts above the per-user quota. */
     int beyond(int eachUser) {
       return Math.max(0, now - eachUser);
     }
@@ -36,11 +42,14 @@ final class ImmediateStarts {
     this.rules = rules;
   }
 
-  /** Counts the job in, or with a sign of -1 out; to be called on both sides of each change. */
+  /**
+   * Adds the job to the totals, or removes it if {@code sign} is -1. Call this before and after
+   * each change.
+   */
   void count(Job job, int sign) {
     int tasks = rules.isOff() ? 0 : job.runsNow() ? wanted(job) : job.placedCount();
     if (tasks > 0) {
-      // Attached programs have never been in the queue: they take nothing from those that are.
+      // Attached programs bypass the queue, so they do not count as immediate starts.
       boolean now = job.runsNow() && !job.spec().startsNow();
       users.compute(
           job.spec().user(),
@@ -51,14 +60,16 @@ final class ImmediateStarts {
     }
   }
 
-  /** How many of its tasks would run at once if there were room for all, and nothing were held. */
+  /**
+   * Returns how many of the job's tasks would run at once, given unlimited capacity and no holds.
+   */
   private static int wanted(Job job) {
     int live = job.size() - job.endedCount();
     int bound = job.spec().array() == null ? 0 : job.spec().array().atOnce();
     return bound == 0 ? live : Math.min(live, Math.max(bound, job.placedCount()));
   }
 
-  /** The next job that is to start now; once it is counted as such, there may be another. */
+  /** Returns the next job to start immediately. Call this again after promoting that job. */
   Optional<Job> next(QueueOrder queue, Predicate<Job> mayStart) {
     if (rules.isOff()) {
       return Optional.empty();

@@ -17,8 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * One job in the books: runs of tasks that are all alike, and an {@link TaskState} for each that
- * deviates. Whoever is outside this package only reads it, between two turns.
+ * The record of one job. Tasks in the same state are stored as ranges, and only tasks that differ
+ * from the rest have an individual {@link TaskState}. Code outside this package may only read a
+ * job, and only between batches.
  */
 public final class Job implements ListSortKey {
   private final long number;
@@ -34,17 +35,18 @@ public final class Job implements ListSortKey {
   private int placedCount;
   private int endedCount;
   private final TaskRangeSet waiting;
-  // Those of them that are held, though the job is not; each has an element that says why.
+  // Pending tasks that are held individually. Each has a task state with the reason.
   private final TaskRangeSet heldBack = new TaskRangeSet();
-  // Those that rest after a failure, and those that failed before.
+  // Pending tasks that are waiting for their retry delay.
   private final TaskRangeSet resting = new TaskRangeSet();
   private final TaskRangeSet triedAgain = new TaskRangeSet();
   private Map<RecordedExit, TaskRangeSet> endings;
   private Map<Integer, TaskState> elements;
-  // The waiting tasks that are neither held back nor rest, and whose dependencies hold; null = all
+  // Pending tasks that are not held, delayed or blocked by a dependency. Null if all pending tasks
+  // are ready.
   private TaskRangeSet narrowed;
 
-  // Where the queue has it; kept here so that it is found again after its order has changed.
+  // The job's queue entry, kept so that it can be removed after the priority or rank has changed.
   QueueOrder.Place place;
 
   Job(long number, JobSpec spec, String key, boolean held, long submittedAt) {
@@ -59,7 +61,7 @@ public final class Job implements ListSortKey {
         new ArrayList<>());
     this.held = held;
     this.priority = spec.priority();
-    // Before all that wait, and among such in their order: see runsNow.
+    // Immediate jobs rank ahead of all queued jobs, in submission order; see runsNow.
     this.rank = spec.startsNow() ? number + Long.MIN_VALUE / 2 : number;
     spec.after().forEach(dependency -> met.add(new TaskRangeSet()));
     refreshReady();
@@ -168,12 +170,12 @@ public final class Job implements ListSortKey {
     return number;
   }
 
-  /** What was asked for. */
+  /** Returns the submitted job spec. */
   public JobSpec spec() {
     return spec;
   }
 
-  /** Those of a run that deviate from the job. */
+  /** Returns the individual task states within a range. */
   Collection<TaskState> deviating(Run run) {
     if (run.size() == 1) {
       TaskState element = element(run.from());
@@ -188,17 +190,17 @@ public final class Job implements ListSortKey {
     return result;
   }
 
-  /** When it was taken in, epoch milliseconds. */
+  /** Returns the submission time in epoch milliseconds. */
   public long submittedAt() {
     return submittedAt;
   }
 
-  /** When its last task ended, epoch milliseconds; 0 while one has not. */
+  /** Returns when the last task finished, in epoch milliseconds, or 0 if the job is unfinished. */
   public long endedAt() {
     return endedAt;
   }
 
-  /** Whether all of it waits until released. */
+  /** True if the whole job is held. */
   public boolean isHeld() {
     return held;
   }
@@ -210,7 +212,7 @@ public final class Job implements ListSortKey {
     return held && automatic == null ? PendingReasons.HELD : automatic;
   }
 
-  /** Those of the waiting tasks that wait until released though the job does not; only to read. */
+  /** Returns the pending tasks that are held individually. Callers must not modify the set. */
   public TaskRangeSet heldBack() {
     return heldBack;
   }
@@ -220,7 +222,7 @@ public final class Job implements ListSortKey {
     return priority;
   }
 
-  /** Whether somebody told it to run now, whatever the load: urgent, and before all such. */
+  /** True if the job starts immediately, regardless of load and ahead of other urgent jobs. */
   public boolean runsNow() {
     return priority == 0 && rank < 0;
   }
@@ -230,12 +232,12 @@ public final class Job implements ListSortKey {
     return rank;
   }
 
-  /** How many tasks it has. */
+  /** Returns the number of tasks. */
   public int size() {
     return spec.tasks();
   }
 
-  /** How many tasks are with hosts. */
+  /** Returns the number of tasks placed on hosts. */
   public int placedCount() {
     return placedCount;
   }
@@ -245,32 +247,38 @@ public final class Job implements ListSortKey {
     return placedCount > 0;
   }
 
-  /** How many tasks are over. */
+  /** Returns the number of finished tasks. */
   public int endedCount() {
     return endedCount;
   }
 
-  /** Whether all its tasks are over. */
+  /** True if all tasks have finished. */
   public boolean isEnded() {
     return endedCount == size();
   }
 
-  /** The tasks in the queue; not to be changed. */
+  /** Returns the pending tasks. Callers must not modify the set. */
   public TaskRangeSet waiting() {
     return waiting;
   }
 
-  /** Those of the waiting tasks that rest after a failure; only to read. */
+  /**
+   * Returns the pending tasks that are waiting for their retry delay. Callers must not modify the
+   * set.
+   */
   public TaskRangeSet resting() {
     return resting;
   }
 
-  /** Those of the waiting tasks that have failed before; only to read. */
+  /**
+   * Returns the pending tasks whose placement is constrained by earlier failures or by an image.
+   * Callers must not modify the set.
+   */
   TaskRangeSet triedAgain() {
     return triedAgain;
   }
 
-  /** The rest of this task is over. */
+  /** Ends a task's retry delay. */
   void wake(int position) {
     if (resting.contains(position)) {
       resting.remove(position);
@@ -279,29 +287,32 @@ public final class Job implements ListSortKey {
   }
 
   /**
-   * Those of them that are neither held back nor rest, and whose dependencies hold; not to be
-   * changed.
+   * Returns the pending tasks that are not held, delayed or blocked by a dependency. Callers must
+   * not modify the set.
    */
   public TaskRangeSet ready() {
     return narrowed == null ? waiting : narrowed;
   }
 
-  /** The tasks that ended without anything remarkable, by how they ended; not to be changed. */
+  /**
+   * Returns the finished tasks that have no individual state, grouped by exit. Callers must not
+   * modify the sets.
+   */
   public Map<RecordedExit, TaskRangeSet> endings() {
     return Collections.unmodifiableMap(endings);
   }
 
-  /** The tasks that deviate, in no order. */
+  /** Returns the individual task states, in no particular order. */
   public Collection<TaskState> elements() {
     return Collections.unmodifiableCollection(elements.values());
   }
 
-  /** The task, if it deviates; else null. */
+  /** Returns the task's individual state, or null if it has none. */
   public TaskState element(int position) {
     return elements.get(position);
   }
 
-  /** How the task ended, or null while it has not. */
+  /** Returns the task's exit, or null if the task has not finished. */
   public RecordedExit ending(int position) {
     TaskState element = elements.get(position);
     if (element != null) {
@@ -315,17 +326,26 @@ public final class Job implements ListSortKey {
     return null;
   }
 
-  /** For each dependency the tasks for which it holds; not to be changed. */
+  /**
+   * Returns, for each dependency, the tasks for which it is satisfied. Callers must not modify the
+   * sets.
+   */
   public List<TaskRangeSet> met() {
     return Collections.unmodifiableList(met);
   }
 
-  /** The user's index of the task at a position; {@link ProcessId#SINGLE} for a single task. */
+  /**
+   * Converts a position to an array index, or to {@link ProcessId#SINGLE} if the job is not an
+   * array.
+   */
   public int indexOf(int position) {
     return spec.array() == null ? ProcessId.SINGLE : spec.array().indexAt(position);
   }
 
-  /** The position of a user's index ({@link ProcessId#SINGLE} for a single task), or -1. */
+  /**
+   * Converts an array index or {@link ProcessId#SINGLE} to a position. Returns -1 if there is no
+   * such task.
+   */
   public int positionOf(int index) {
     if (spec.array() == null) {
       return index == ProcessId.SINGLE ? 0 : -1;
@@ -333,14 +353,17 @@ public final class Job implements ListSortKey {
     return index == ProcessId.SINGLE ? -1 : spec.array().positionOf(index);
   }
 
-  /** How many of the ready tasks may start now, its own bound counted; time and hold are not. */
+  /**
+   * Returns how many ready tasks can start within the array's concurrency limit. Ignores the job's
+   * begin time and hold.
+   */
   public int startable() {
     int bound = spec.array() == null ? 0 : spec.array().atOnce();
     int size = ready().size();
     return bound == 0 ? size : Math.max(0, Math.min(size, bound - placedCount));
   }
 
-  /** All its tasks, as one run. */
+  /** Returns the range of all task positions. */
   Run whole() {
     return new Run(0, size() - 1);
   }
@@ -350,7 +373,7 @@ public final class Job implements ListSortKey {
     heldFor = why;
   }
 
-  /** Lets all of it go, and forgets what was held against any of its tasks. */
+  /** Releases the job, and clears the holds, retry delays and node losses of all its tasks. */
   void release() {
     held = false;
     heldFor = null;
@@ -370,7 +393,7 @@ public final class Job implements ListSortKey {
     refreshReady();
   }
 
-  /** Puts the element in the place of what was known of the task. */
+  /** Replaces the state of a task. */
   void put(TaskState element) {
     int position = element.position();
     leave(position);
@@ -382,7 +405,7 @@ public final class Job implements ListSortKey {
     }
   }
 
-  /** These tasks, none of which deviates, waited and are over: nothing more is kept of them. */
+  /** Marks a range of tasks as finished, and discards their individual states. */
   void dissolve(Run tasks, RecordedExit ending) {
     for (int position = tasks.from(); position <= tasks.to() && !elements.isEmpty(); position++) {
       leave(position);
@@ -427,7 +450,7 @@ public final class Job implements ListSortKey {
     }
   }
 
-  /** Most jobs wait or run as they are: they have none, and no map for them. */
+  /** Allocates the map on first use, because most jobs have no finished tasks. */
   private Map<RecordedExit, TaskRangeSet> ownEndings() {
     endings = endings.isEmpty() ? new LinkedHashMap<>() : endings;
     return endings;
@@ -489,12 +512,12 @@ public final class Job implements ListSortKey {
     }
   }
 
-  /** Whether the dependency holds for every task. */
+  /** True if the dependency is satisfied for every task. */
   boolean isMet(int dependency) {
     return met.get(dependency).size() == size();
   }
 
-  /** The dependency at this place of the list. */
+  /** Returns the dependency with the given index. */
   After dependency(int place) {
     return spec.after().get(place);
   }

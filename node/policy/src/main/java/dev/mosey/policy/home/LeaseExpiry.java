@@ -7,7 +7,7 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
-/** What the passing of time and the operator's word prove. */
+/** Declares attempts lost when their lease expires or the operator forgets their host. */
 final class LeaseExpiry {
   private final Books books;
   private final HomeLinks links;
@@ -20,12 +20,13 @@ final class LeaseExpiry {
   }
 
   /**
-   * Tasks whose last lease has lapsed. Guests of this home's own node have none, and never lapse,
-   * unless these books may be opened elsewhere: then another machine may have borne that name. That
-   * a host speaks says nothing for a machine that had its name before.
+   * Handles the tasks whose last lease has expired. Tasks on the home's own node have no lease,
+   * unless another machine can take over the job records. A host's reports do not cover tasks on an
+   * earlier machine with the same name.
    */
   Decision tick() {
-    // Its hosts may hold what was saved while it was away: begun anew, a task would lose that.
+    // Hosts may hold checkpoints taken while the home was down. Restarting the tasks now would lose
+    // them.
     if (!links.couldHaveHeard(now)) {
       return Decision.NOTHING;
     }
@@ -57,14 +58,17 @@ final class LeaseExpiry {
     return new Decision(reader.events(), null);
   }
 
-  /** What only a backup says to be at a node that lives, and that says nothing of it. */
+  /** True if the placement is known only from a backup and the host does not report the task. */
   private boolean isGone(NodeName node, TaskKey task, TaskState element) {
     HostLink link = links.host(node);
     return books.fromBackup().has(task.job(), element.incarnation())
         && (link == null || link.guest(books.processOf(task), element.incarnation()) == null);
   }
 
-  /** When the node was heard last, epoch milliseconds; now when it was not since the opening. */
+  /**
+   * Returns when the node last reported, in epoch milliseconds, or the current time if it has not
+   * reported since the job records were opened.
+   */
   private long lastWord(NodeName node) {
     HostLink link = links.host(node);
     boolean heard = link != null && link.isHeard();

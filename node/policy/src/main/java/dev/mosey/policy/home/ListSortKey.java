@@ -3,11 +3,11 @@ package dev.mosey.policy.home;
 import java.util.Comparator;
 
 /**
- * Where a job stands in a list: what runs comes first, the oldest before the others; then what
- * waits, by priority and rank. Whose turn it is changes all the time, and so is no part of it.
+ * The sort key of a job in lists. Running jobs come first, oldest first, followed by pending jobs
+ * by priority and rank. Fair share is not part of the key, because it changes constantly.
  */
 public interface ListSortKey {
-  /** The order of lists. */
+  /** The order in which jobs are listed. */
   Comparator<ListSortKey> ORDER =
       (one, other) -> {
         if (one.isRunning() != other.isRunning()) {
@@ -21,15 +21,15 @@ public interface ListSortKey {
         return result != 0 ? result : Long.compare(one.number(), other.number());
       };
 
-  /** Whether a task of it is with a host. */
+  /** True if any task of the job is placed on a host. */
   boolean isRunning();
 
-  /** Its priority; lower = sooner. */
+  /** Returns the priority. Lower values start sooner. */
   int priority();
 
-  /** Its rank within the priority; lower = sooner. */
+  /** Returns the rank within the priority. Lower values start sooner. */
   long rank();
 
-  /** Its number at its home. */
+  /** Returns the job number at its home. */
   long number();
 }

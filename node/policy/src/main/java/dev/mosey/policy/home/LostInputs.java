@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Jobs that can begin nowhere any more, because their home can't read what they name: whatever
- * waits of them ends. Nothing of it is journalled: who is tried again finds it out anew.
+ * Tracks jobs whose input blobs are unreadable at the home, and fails their pending tasks. The
+ * state is not durable: a retried job detects the loss again.
  */
 final class LostInputs {
   private final Map<Long, Reason> reasons = new TreeMap<>();
@@ -35,7 +35,7 @@ final class LostInputs {
     reasons.remove(job);
   }
 
-  /** The ends of all that waits in vain. */
+  /** Returns the events that fail the pending tasks of these jobs. */
   List<BooksEvent> ends(Books books, ClockReading now) {
     List<BooksEvent> events = new ArrayList<>();
     reasons.forEach(

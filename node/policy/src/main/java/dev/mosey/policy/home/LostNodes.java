@@ -5,14 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * When nodes were lost, and what of this home ran there: it tells a process that kills nodes from
- * one that was there when a whole rack lost its power. Derived from the journal alone.
+ * Records when nodes were lost and which jobs of this home ran on them. This distinguishes a task
+ * that crashes nodes from one that was running when a whole rack lost power. Derived entirely from
+ * the journal.
  */
 final class LostNodes {
-  /** So many losses are remembered, the newest. Part of the format, so no configuration. */
+  /** The number of recent losses to retain. Not configurable, because it affects journal replay. */
   private static final int KEPT = 200;
 
-  /** Notes about one loss may be so far apart: they are computed from two clocks. */
+  /**
+   * Timestamps this close together refer to the same loss. They vary because they are computed from
+   * two clocks.
+   */
   private static final long SAME_MILLIS = 1_000;
 
   private final List<BooksSnapshot.LostPart> newest = new ArrayList<>();
@@ -27,7 +31,7 @@ final class LostNodes {
     return List.copyOf(newest);
   }
 
-  /** The node was lost, whatever ran there. */
+  /** Records the loss of a node. */
   void note(NodeName node, long atMillis) {
     if (find(node, atMillis) < 0) {
       newest.add(new BooksSnapshot.LostPart(node, atMillis, List.of()));
@@ -37,7 +41,7 @@ final class LostNodes {
     }
   }
 
-  /** The node was lost, and a task of this job ran there. */
+  /** Records the loss of a node that was running a task of the job. */
   void note(NodeName node, long atMillis, long job) {
     note(node, atMillis);
     int at = find(node, atMillis);
@@ -60,10 +64,10 @@ final class LostNodes {
   }
 
   /**
-   * Whether another node on which nothing of the job ran was lost at about the same time: then
-   * something else than the job took both.
+   * True if another node that was not running the job was lost at about the same time, which
+   * suggests a cause other than the job.
    *
-   * @param withinMillis how far apart "the same time" may be
+   * @param withinMillis the maximum time between the two losses
    */
   boolean hasOtherCause(long job, TaskState.Loss loss, long withinMillis) {
     return newest.stream()

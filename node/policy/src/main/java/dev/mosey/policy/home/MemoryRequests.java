@@ -3,18 +3,18 @@ package dev.mosey.policy.home;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 
-/** For how much memory a task asks that is not as its job was at first. */
+/** Adjusts a task's memory request after failures or from observed usage. */
 final class MemoryRequests {
-  /** No node has so much, and no more is asked for. */
+  /** Caps the growth of a request, far above the memory of any node. */
   private static final double MOST_MB = 1e9;
 
   private MemoryRequests() {}
 
   /**
-   * What a host is told of a task that has failed so often: more memory each time if its user wants
-   * that.
+   * Returns the spec for a task with this many failures. If the job sets a retry memory factor, the
+   * request grows with each failure.
    *
-   * @return the same object when nothing is other than for the whole job
+   * @return the same object if nothing changes
    */
   static JobSpec after(JobSpec spec, int failures) {
     if (spec.retryMemory() == null || failures == 0) {
@@ -24,12 +24,15 @@ final class MemoryRequests {
     return spec.withMemory(Math.min(MOST_MB, spec.resources().memoryMb() * times));
   }
 
-  /** Whether it is looked at what tasks of this job use, for those after them. */
+  /** True if the memory needs of the job's later tasks are estimated from its earlier ones. */
   static boolean isLearnt(JobSpec spec) {
     return spec.array() != null && spec.kind() == Kind.COMMAND && spec.resources().memoryMb() == 0;
   }
 
-  /** For finding a node: a limit this is not, and nothing is set aside for it. */
+  /**
+   * Returns the spec with a memory estimate, for placement only. The estimate is neither enforced
+   * nor reserved.
+   */
   static JobSpec expecting(JobSpec spec, long bytes) {
     return bytes == 0 || !isLearnt(spec) ? spec : spec.withMemory(Math.ceil(bytes / 1048576.0));
   }

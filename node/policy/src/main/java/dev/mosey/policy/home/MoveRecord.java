@@ -3,14 +3,14 @@ package dev.mosey.policy.home;
 import dev.mosey.protocol.id.HostId;
 
 /**
- * A move that was journalled.
+ * A committed migration.
  *
  * @param from the source
  * @param to the target
- * @param reason one word of the move ledger
- * @param gainSeconds predicted
- * @param pausedAtMillis epoch milliseconds of the safe point, by the source's clock
- * @param atMillis epoch milliseconds of the commit, by the home's clock
+ * @param reason the reason code used in the move ledger
+ * @param gainSeconds the predicted time saved
+ * @param pausedAtMillis when the task paused, in epoch milliseconds on the source's clock
+ * @param atMillis when the migration was committed, in epoch milliseconds on the home's clock
  */
 public record MoveRecord(
     HostId from,

@@ -23,9 +23,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Writes what a host is told, from the books as they are and what it last reported:
- * level-triggered, so that a lost message is repaired by the next. Every lease that goes out is
- * noted first.
+ * Builds the orders for a host from the job records and the host's latest report. Orders are
+ * level-triggered, so the next message makes up for a lost one. Every lease is recorded before it
+ * is sent.
  */
 final class OrdersWriter {
   private final Books books;
@@ -38,7 +38,9 @@ final class OrdersWriter {
     this.now = now;
   }
 
-  /** The answer to a node's report: about all that it holds and all that was given to it. */
+  /**
+   * Builds the reply to a node's report, covering all tasks that the node reported or was assigned.
+   */
   List<HomeEffect> answer(NodeName node) {
     HostLink link = links.host(node);
     Set<ProcessId> all = new LinkedHashSet<>(link.processes());
@@ -48,14 +50,14 @@ final class OrdersWriter {
     return write(link, all);
   }
 
-  /** What was just journalled about these processes. */
+  /** Builds unsolicited orders for tasks whose records have just changed. */
   List<HomeEffect> push(HostId host, Collection<ProcessId> processes) {
     return write(links.link(host), processes);
   }
 
   /**
-   * The leases alone of what this report, which is not noted yet, says to be there; of what has
-   * ended as well, so that it is not taken for lost before the report is read.
+   * Builds only the lease renewals for a report that has not been processed yet. Includes finished
+   * tasks, so that they are not declared lost in the meantime.
    */
   List<HomeEffect> renew(Report report) {
     List<Order> orders = new ArrayList<>();
@@ -74,7 +76,10 @@ final class OrdersWriter {
     return send(report.host(), report.seq(), orders, Map.of());
   }
 
-  /** A lease would start what is cancelled; what has started needs one to end in its own time. */
+  /**
+   * False for a cancelled task that has not started, because a lease would start it. A running task
+   * needs its lease for the grace period.
+   */
   private static boolean mayRun(TaskState element, Report.Guest guest) {
     return !element.cancelled() || !(guest.state() instanceof GuestState.Preparing);
   }
@@ -125,7 +130,10 @@ final class OrdersWriter {
         : MemoryRequests.after(spec, books.elementOf(books.taskOf(id)).failures());
   }
 
-  /** In one piece and without a number: who sends it cuts it, and numbers the pages. */
+  /**
+   * Wraps the orders in one unnumbered message. The sender splits the message into pages and
+   * numbers them.
+   */
   private List<HomeEffect> send(
       HostId host, long answers, List<Order> orders, Map<Long, JobSpec> specs) {
     return orders.isEmpty()
@@ -150,8 +158,8 @@ final class OrdersWriter {
       }
     }
     boolean here = element != null && element.isPlaced() && link.holds(element.host());
-    // What was given to an earlier session is there, or never comes. And what only a backup says to
-    // be here may have been moved on by the lost books.
+    // Do not start a task assigned to an earlier session: it either is on the host or never will
+    // be. A task whose placement is known only from a backup may have migrated since.
     boolean mine =
         here
             && element.host().equals(link.host())
@@ -193,7 +201,8 @@ final class OrdersWriter {
             }
             yield true;
           }
-          // Journalled before orders are written: then it is not present any more.
+          // These states are reconciled before orders are built, so the attempt is normally no
+          // longer current.
           case GuestState.Left left -> true;
           case GuestState.Refused refused -> true;
           case GuestState.Ended ended -> true;
@@ -206,7 +215,7 @@ final class OrdersWriter {
     }
     freeze(element, guest, orders);
     if (!runs && books.job(task.job()).runsNow()) {
-      // It may wait there for room, since before it was told to run now.
+      // The task may have been queued on the host before its job was told to run now.
       orders.add(start(task, element, guest.id(), link));
       return;
     }
@@ -219,7 +228,7 @@ final class OrdersWriter {
 
   private static void freeze(TaskState element, Report.Guest guest, List<Order> orders) {
     boolean wished = FreezeOrders.isWished(element);
-    // What stands still for its host's owner does so by itself, whatever is wished here.
+    // A suspension for the machine's owner is independent of the home's freeze requests.
     boolean agrees =
         guest.state() instanceof GuestState.Running is
             && (is.frozen() && is.by() == null) == wished;
@@ -233,7 +242,7 @@ final class OrdersWriter {
     return guest.state() instanceof GuestState.Running;
   }
 
-  /** What the host holds is of an older incarnation, or of a task that is over or unknown. */
+  /** Adds the orders for an obsolete attempt, or for a finished or unknown task. */
   private void past(TaskKey task, TaskState element, Report.Guest guest, List<Order> orders) {
     ProcessId id = guest.id();
     int incarnation = guest.incarnation();
@@ -253,7 +262,10 @@ final class OrdersWriter {
     }
   }
 
-  /** Whether the image that a host kept is still of use: until it, or a newer one, is at home. */
+  /**
+   * True if the host must keep the image, because neither it nor a newer one has reached the home
+   * yet.
+   */
   private boolean isNeeded(TaskKey task, TaskState element, Report.Guest guest, Image image) {
     if (image == null
         || element == null

@@ -3,21 +3,24 @@ package dev.mosey.policy.home;
 import dev.mosey.protocol.wire.Report;
 import dev.mosey.protocol.wire.Report.GuestState;
 
-/** For how long a task that runs has written nothing, where that is worth a word: it may hang. */
+/** Detects running tasks that have produced no output for so long that they may be hung. */
 public final class OutputInactivity {
-  /** Who has written before is expected to go on. */
+  /** The threshold for a task that has produced output before. */
   private static final long WROTE_MILLIS = 10 * 60_000L;
 
-  /** Who never has may be one that writes files. */
+  /**
+   * The threshold for a task that has never produced output. It is longer, because such a task may
+   * only write files.
+   */
   private static final long NEVER_MILLIS = 60 * 60_000L;
 
   private OutputInactivity() {}
 
   /**
-   * How long; 0 = not worth a word.
+   * Returns the time since the task's last output, or 0 if that is below the threshold.
    *
-   * @param guest what its host reported last, by a clock that may differ from this one
-   * @param sinceMillis since when it has been there, by this home's clock
+   * @param guest the latest report, whose timestamps use the host's clock
+   * @param sinceMillis when the task arrived on the host, on the home's clock
    */
   public static long millis(Report.Guest guest, long sinceMillis, long nowMillis) {
     boolean runs =

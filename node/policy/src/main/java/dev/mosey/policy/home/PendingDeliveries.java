@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Ends that wait until what their tasks leave is where their users want it: who hangs on them would
- * else find the files of before. Nothing of it is journalled; after a restart their hosts tell them
- * again.
+ * Defers the exit events of tasks until their output and result files have been delivered.
+ * Otherwise dependent jobs could read stale files. The state is not durable: after a restart the
+ * hosts report the exits again.
  */
 final class PendingDeliveries {
-  /** What Mosey itself says when files of a job can't be had, before or after it. */
+  /** The exit code that Mosey reports when a job's input or result files cannot be transferred. */
   static final int OWN_FAILURE = 125;
 
   private final Map<TaskKey, Ended> waiting = new HashMap<>();
@@ -29,10 +29,10 @@ final class PendingDeliveries {
   }
 
   /**
-   * Whether this must not be journalled, or not yet. What has ended is not lost any more, whatever
-   * becomes of its host.
+   * Returns true if the event must be deferred or dropped. A task that awaits delivery is not
+   * requeued, even if its host is lost.
    *
-   * @param effects gets what is to be done for it
+   * @param effects receives the delivery to start, if any
    */
   boolean holdsUp(BooksEvent event, Books books, List<HomeEffect> effects) {
     return switch (event) {
@@ -47,7 +47,7 @@ final class PendingDeliveries {
     JobSpec spec = books.job(ended.job()).spec();
     boolean leavesNothing =
         ended.files() == null && spec.stdoutFile() == null && spec.stderrFile() == null;
-    // Several together, or without a word of their output: they end without having run.
+    // An event without output offsets is for tasks that finish without having run.
     if (ended.delivery() != null || ended.ends() == null || leavesNothing) {
       return false;
     }
@@ -65,10 +65,13 @@ final class PendingDeliveries {
     return end != null && end.incarnation() == incarnation;
   }
 
-  /** The end as it is journalled; a good one is none when its files are not there. */
+  /**
+   * Returns the final exit event after a delivery. A successful task fails if its files could not
+   * be delivered.
+   */
   Decision decide(BooksCommand.Delivered told, Books books, long atMillis) {
     TaskKey task = books.taskOf(told.process());
-    // Whose lease had lapsed when its host told its end may have been placed again.
+    // If the lease expired before the host reported the exit, the task may have been placed again.
     boolean counts =
         task != null
             && isWaiting(task, told.incarnation())

@@ -7,7 +7,7 @@ import dev.mosey.protocol.job.Reason;
 import java.util.Map;
 
 /**
- * Why a task is pending, with the figures that {@code mosq why} reports.
+ * Why a task is pending, with the details that {@code mosq why} reports.
  *
  * @param reason the first reason that applies
  * @param retryAtMillis for a queued task, when the first node that refused it is tried again, in

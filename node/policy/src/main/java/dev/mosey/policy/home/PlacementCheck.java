@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Which of the scheduler's matches are journalled: it may have looked at older books. */
+/**
+ * Validates the scheduler's assignments before they are committed, because the scheduler may have
+ * used a stale view of the queue.
+ */
 final class PlacementCheck {
   private final Books books;
   private final HomeLinks links;
@@ -90,7 +93,7 @@ final class PlacementCheck {
     return result;
   }
 
-  /** Those of which their last host may have more to say: how they ended, or a newer image. */
+  /** Returns the tasks whose previous host may still report an exit or a newer image. */
   private TaskRangeSet open(Job job, Assignment assignment) {
     TaskRangeSet open = new TaskRangeSet();
     if (job.elements().isEmpty()) {
@@ -109,9 +112,9 @@ final class PlacementCheck {
   }
 
   /**
-   * The lease of its last incarnation has lapsed, and nothing of it runs. But a host that held it
-   * when it spoke last, not long ago, is about to say what it saved; and so may be one that is to
-   * get it back and has not spoken to this opening yet.
+   * True if a task whose lease has expired should wait for its previous host to report a
+   * checkpoint. This applies if the host recently reported the task as running, or if it is the new
+   * target and has not reported since the job records were opened.
    */
   private boolean isOpen(Job job, TaskState element, HostId target) {
     HostLink link = links.host(element.host().node());

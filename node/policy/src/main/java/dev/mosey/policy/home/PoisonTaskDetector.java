@@ -10,10 +10,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Whether a task is held because nodes die while it runs there. What speaks for its innocence: the
- * losses were of one node, or long apart, or another node on which nothing of its job ran was lost
- * at about the same time. The last counts up to twice the bound only: two such jobs at once would
- * excuse each other for ever.
+ * Decides whether to hold a task because nodes keep dying while running it.
+ *
+ * <p>Only recent losses of distinct nodes count. A loss is discounted if a node that was not
+ * running the job was lost at about the same time. At twice the threshold all losses count, because
+ * two poison jobs would otherwise mask each other forever.
  */
 final class PoisonTaskDetector {
 
@@ -27,7 +28,7 @@ final class PoisonTaskDetector {
     this.now = now;
   }
 
-  /** Why the task is to be held, in one line; null when it is not. */
+  /** Returns the reason to hold the task, or null if it should not be held. */
   Reason against(long job, TaskState element) {
     if (limits.poisonAfter() == 0 || element.phase() != TaskState.Phase.WAITING) {
       return null;

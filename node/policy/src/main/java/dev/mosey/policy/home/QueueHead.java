@@ -10,18 +10,19 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One job that may start now, at its place in the queue.
+ * Tasks of one queued job that the scheduler can place now.
  *
  * @param id the job
- * @param spec what it asks for, {@code on} and {@code not} among it
- * @param tasks positions that may start now: the first of them, bounded
- * @param count how many may start now in all, the job's own bound ({@code %MAX}) counted
- * @param priority lower = sooner; 0 is urgent
- * @param rank within the priority and user, lower = sooner
- * @param sinceMillis since when it waits, epoch milliseconds
- * @param avoid nodes that lack what it needs, by their own word, or are left out
- * @param shun nodes on which it has failed: only where no other node could ever take it
- * @param needs what the machine must be on which it can go on from its image; null = any
+ * @param spec the job's requirements, including node constraints
+ * @param tasks the positions of the first startable tasks; may be truncated
+ * @param count the total number of startable tasks, within the array's concurrency limit ({@code
+ *     %MAX})
+ * @param priority lower values start sooner; 0 is urgent
+ * @param rank the order within one priority and user; lower values start sooner
+ * @param sinceMillis when the tasks were queued, in epoch milliseconds
+ * @param avoid nodes that have refused the job or are excluded by the circuit breaker
+ * @param shun nodes on which the task has failed; used only if no other node could ever run it
+ * @param needs the kind of machine that can restore the task's image, or null for any
  */
 public record QueueHead(
     JobId id,
@@ -41,7 +42,7 @@ public record QueueHead(
     shun = Set.copyOf(shun);
   }
 
-  /** One that has not failed. */
+  /** Creates a head for tasks with no earlier failures and no image. */
   public QueueHead(
       JobId id,
       JobSpec spec,
@@ -54,18 +55,18 @@ public record QueueHead(
     this(id, spec, tasks, count, priority, rank, sinceMillis, avoid, Set.of(), null);
   }
 
-  /** Whether that node can't take it as things are: by its own word, or as others see it. */
+  /** True if the node is excluded for this job or cannot restore the task's image. */
   public boolean avoids(NodeState node) {
     return avoid.contains(node.name()) || needs != null && needs.obstacle(node) != null;
   }
 
-  /** The same with other tasks. */
+  /** Returns a copy with different tasks. */
   public QueueHead with(List<Run> otherTasks, int otherCount) {
     return new QueueHead(
         id, spec, otherTasks, otherCount, priority, rank, sinceMillis, avoid, shun, needs);
   }
 
-  /** Whether somebody told it to run now: it starts whatever the load. */
+  /** True if the job starts immediately, regardless of load. */
   public boolean now() {
     return priority == 0 && rank < 0;
   }

@@ -14,8 +14,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * The jobs that may start a task, in order. An index: derived from the jobs, never stored. Jobs
- * whose time has not come are kept apart by that time, so that they cost nothing until then.
+ * An ordered index of the jobs that can start a task. The index is derived from the jobs and never
+ * stored. Jobs with a future begin time are kept separately, so that queue scans skip them.
  */
 final class QueueOrder {
   private final TreeMap<Integer, Map<String, TreeSet<Place>>> byPriority = new TreeMap<>();
@@ -24,7 +24,7 @@ final class QueueOrder {
           Comparator.comparingLong((Place place) -> place.job.spec().beginMillis())
               .thenComparingLong(place -> place.job.number()));
 
-  /** Where a job stands, as it was when it was put there. */
+  /** A queued job, with the priority and rank that it had when inserted. */
   static final class Place implements Comparable<Place> {
     private final Job job;
     private final int priority;
@@ -54,12 +54,12 @@ final class QueueOrder {
     }
   }
 
-  /** Whether the time a job asked for still matters: not after it was told to run now. */
+  /** True if the job has a begin time and has not been told to run now. */
   static boolean waitsForItsTime(Job job) {
     return job.spec().beginMillis() > 0 && !job.runsNow();
   }
 
-  /** Puts the job where it belongs now, or takes it out. */
+  /** Inserts, repositions or removes the job to match its current state. */
   void update(Job job) {
     boolean wanted = !job.isHeld() && job.startable() > 0;
     Place old = job.place;
@@ -80,7 +80,6 @@ final class QueueOrder {
     }
   }
 
-  /** Takes the job out. */
   void remove(Job job) {
     Place place = job.place;
     if (place == null) {
@@ -109,12 +108,12 @@ final class QueueOrder {
         .add(place);
   }
 
-  /** Whether no job may start a task now. */
+  /** True if no job can start a task now. */
   boolean isEmpty() {
     return byPriority.isEmpty();
   }
 
-  /** Lets in the jobs whose time has come. */
+  /** Enqueues the jobs whose begin time has been reached. */
   void timeIs(long epochMillis) {
     while (!timed.isEmpty() && timed.first().job.spec().beginMillis() <= epochMillis) {
       Place place = timed.pollFirst();
@@ -123,7 +122,7 @@ final class QueueOrder {
     }
   }
 
-  /** The jobs of one user and priority, while they are gone through. */
+  /** A cursor over the jobs of one user at one priority. */
   private static final class Line implements Comparable<Line> {
     private final String user;
     private final Iterator<Place> places;
@@ -137,7 +136,7 @@ final class QueueOrder {
       this.used = used;
     }
 
-    /** The next job, for which its user has the turn less soon again. */
+    /** Returns the next job, and adds its demand to the user's fair-share weight. */
     private Job take() {
       Job job = next.job;
       used += ClusterUsage.BEGUN_SECONDS * job.startable() * Loads.demand(job.spec().resources());
@@ -163,19 +162,19 @@ final class QueueOrder {
   }
 
   /**
-   * Jobs in order, as long as the visitor wants more. Of equal priority the user is next who has
-   * used least, what is before in this order counted; then who has waited longest.
+   * Visits jobs in scheduling order until the visitor returns false. Within a priority, the user
+   * with the lowest weight goes next, counting the jobs already visited. Rank breaks ties.
    *
-   * @param used by user
+   * @param used each user's fair-share weight
    */
   void walk(ToDoubleFunction<String> used, Predicate<Job> visitor) {
     walk(used, user -> true, visitor);
   }
 
   /**
-   * The same.
+   * Visits the jobs of selected users in scheduling order.
    *
-   * @param wanted false for a user of whom no further jobs are to be visited
+   * @param wanted returns false to skip a user's remaining jobs
    */
   void walk(ToDoubleFunction<String> used, Predicate<String> wanted, Predicate<Job> visitor) {
     for (Map<String, TreeSet<Place>> users : byPriority.values()) {
@@ -196,7 +195,7 @@ final class QueueOrder {
     }
   }
 
-  /** Of each user the first few jobs of each priority. */
+  /** Returns the first jobs of each user at each priority. */
   Stream<Job> firsts(int most) {
     return byPriority.values().stream()
         .flatMap(users -> users.values().stream())

@@ -1,9 +1,9 @@
 package dev.mosey.policy.home;
 
 /**
- * Where a job is in the queue.
+ * A job's position in the queue.
  *
- * @param ahead how many jobs are before it
- * @param startMillis when it will probably start, epoch milliseconds; 0 = nobody can tell
+ * @param ahead the number of jobs before this one
+ * @param startMillis the estimated start time in epoch milliseconds, or 0 if unknown
  */
 public record QueuePosition(int ahead, long startMillis) {}

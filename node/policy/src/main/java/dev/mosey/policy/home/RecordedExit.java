@@ -4,10 +4,10 @@ import dev.mosey.protocol.event.BooksEvent.Outcome;
 import dev.mosey.protocol.job.Exit;
 
 /**
- * How tasks ended, as far as the books keep it; everything else is in the history.
+ * The part of a task's result that the job records keep. The history has the details.
  *
- * @param outcome for good
- * @param exit of the last incarnation, or null when there was none
- * @param incarnation the last one; 0 when the task never ran
+ * @param outcome the final outcome
+ * @param exit the exit of the last attempt, or null if there is none
+ * @param incarnation the last attempt number, or 0 if the task never ran
  */
 public record RecordedExit(Outcome outcome, Exit exit, int incarnation) {}

@@ -28,11 +28,11 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * What a host's report proves. Only the present incarnation of a task is decided about; what a host
- * still holds of an older one is dropped or ended by the orders that answer.
+ * Reconciles a host's report with the job records, and produces the resulting events. Only a task's
+ * current attempt is considered. {@link OrdersWriter} stops or drops older attempts.
  */
 final class ReportReconciler {
-  /** So often a task may end instead of saving itself. */
+  /** The number of retries for a task that exits instead of checkpointing. */
   static final int UNSAVED_MAX = 8;
 
   private final Books books;
@@ -63,7 +63,7 @@ final class ReportReconciler {
       HostLink link = links.host(host.node());
       for (TaskKey task : books.placedAt(host.node())) {
         TaskState element = books.elementOf(task);
-        // The lost books may have moved on what only a backup says to be here.
+        // A task whose placement is known only from a backup may have migrated since.
         boolean known =
             !books.fromBackup().has(task.job(), element.incarnation())
                 && (link == null || element.host().session() >= link.answersSince());
@@ -78,7 +78,10 @@ final class ReportReconciler {
     return new Decision(events, null);
   }
 
-  /** Whether the host speaks of the present incarnation, which it has or had last. */
+  /**
+   * True if the guest is the task's current attempt, and the task is on this host or was until its
+   * lease expired.
+   */
   private static boolean concerns(TaskState element, Report.Guest guest, HostId host) {
     return element.incarnation() == guest.incarnation()
         && element.host() != null
@@ -87,13 +90,17 @@ final class ReportReconciler {
         && (element.isPlaced() || element.phase() == TaskState.Phase.WAITING && element.lapsed());
   }
 
-  /** Reads one guest; true when an event came of it. */
+  /**
+   * Reconciles one guest. Returns true if that produced an event or the guest was carried over from
+   * an earlier session.
+   */
   private boolean read(TaskKey task, TaskState element, Report.Guest guest, HostId host) {
     int before = events.size();
     switch (guest.state()) {
       case GuestState.Preparing() -> {}
       case GuestState.Running running -> {
-        // Handed on to a newer session; or over, and its output is still on the way here.
+        // The guest was handed over to a newer session, or has exited and is still sending its
+        // output.
         return element.host().session() < host.session();
       }
       case GuestState.AsksToMove asks -> {
@@ -166,7 +173,7 @@ final class ReportReconciler {
       return;
     }
     if (!element.isPlaced()) {
-      // It waits because its lease lapsed; now its host brings a newer image of it.
+      // The task was requeued when its lease expired, and the host may now have a newer image.
       if (left.image() != null
           && HomeCommands.needs(element, element.incarnation(), left.image())) {
         leave(task, element, left.image(), left);
@@ -183,7 +190,8 @@ final class ReportReconciler {
 
   private void leave(TaskKey task, TaskState element, Image from, GuestState.Left left) {
     FrozenBy frozen = FreezeOrders.whoFroze(element, left.frozen());
-    // Longer each time: else a process could go back and forth between the marks of its hosts.
+    // Back off exponentially, so that the task does not oscillate around the hosts' freeze
+    // thresholds.
     boolean byHost = frozen != null && frozen != FrozenBy.HAND && !FreezeOrders.isWished(element);
     long rest = byHost ? books.limits().retry().restMillis(element.freezes()) : 0;
     long notBefore = rest == 0 ? 0 : now.epochMillis() + rest;
@@ -217,7 +225,7 @@ final class ReportReconciler {
     requeue(task, element, Proof.REFUSED, from, why, false);
   }
 
-  /** Whether the task's host has failed to restore its image for the last time. */
+  /** True if restoring the task's image has failed too often to try again. */
   static boolean givesUpImage(
       Books books, HomeLinks links, TaskKey task, TaskState element, ClockReading now) {
     RestoreFailures failures = links.restoreFailures(task);
@@ -228,7 +236,10 @@ final class ReportReconciler {
     return failures != null && failures.isHopeless(host, waitsForSource);
   }
 
-  /** An earlier checkpoint is no way out: the task has changed its files even more since then. */
+  /**
+   * Does not fall back to an earlier checkpoint, because the task's files have changed even more
+   * since then.
+   */
   private void restartWithoutImage(TaskKey task, TaskState element, GuestState.Refused refused) {
     Reason why = InterruptionReasons.restoreFailed(element.host().node(), refused.why());
     if (books.job(task.job()).spec().restartsWhenLost()) {
@@ -239,8 +250,8 @@ final class ReportReconciler {
   }
 
   /**
-   * The image at a host is gone: the one at home, if there is; hosts fail to get that one too
-   * often: the one before; or afresh.
+   * Chooses the image to use after a host could not fetch one. The fallbacks are the home's
+   * checkpoint, then after repeated failures the previous checkpoint, then null for a restart.
    */
   private Image afterNoImage(TaskKey task, TaskState element) {
     Image kept = element.checkpoint();
@@ -276,9 +287,9 @@ final class ReportReconciler {
   }
 
   /**
-   * How often it is tried again. Whose host had no memory left may find some elsewhere; but who
-   * uses up one host after the other is no better than what nodes die of. Who was asked to save
-   * itself before it was able to is asked anew, a few times.
+   * Returns the retry limit for an exit. A task that ran out of memory may succeed elsewhere, but
+   * is limited like a poison task so that it cannot exhaust host after host. A task that was asked
+   * to checkpoint before it was ready also gets a few retries.
    */
   private int tries(JobSpec spec, Exit exit) {
     boolean elsewhere =
@@ -287,7 +298,7 @@ final class ReportReconciler {
     return elsewhere ? Math.max(spec.retries(), least) : spec.retries();
   }
 
-  /** The host lives and was awake: that it was silent says nothing against what ran there. */
+  /** Clears a node loss counted against the task, because the host was only partitioned. */
   private void clear(TaskKey task, TaskState element, int incarnation, HostId host) {
     boolean charged =
         element.losses().stream()
@@ -299,9 +310,10 @@ final class ReportReconciler {
   }
 
   /**
-   * What becomes of a task whose present incarnation is known not to run, without a word of it.
+   * Requeues or finishes a task whose current attempt is known to have stopped without reporting an
+   * exit.
    *
-   * @param hostLostAt when its host was lost, epoch milliseconds
+   * @param hostLostAt when the host was lost, in epoch milliseconds; 0 if it was not
    */
   void lost(TaskKey task, TaskState element, Proof proof, Reason why, long hostLostAt) {
     if (element.cancelled()) {
@@ -314,7 +326,10 @@ final class ReportReconciler {
     }
   }
 
-  /** What never ran may always begin elsewhere, also what is to run no second time. */
+  /**
+   * Handles a placement that the host never acknowledged. A task that never ran is requeued even if
+   * its job forbids restarts.
+   */
   private void notTaken(TaskKey task, TaskState element, Reason why) {
     if (element.cancelled() || mayHaveRun(task, element)) {
       lost(task, element, Proof.LEASE_LAPSED, why, 0);
@@ -323,7 +338,10 @@ final class ReportReconciler {
     }
   }
 
-  /** Its host said that it ran; or may have said so to an earlier opening. */
+  /**
+   * True if the host reported that the attempt started, or could have done so before the job
+   * records were reopened.
+   */
   private boolean mayHaveRun(TaskKey task, TaskState element) {
     GrantedLeases.Grant grant = links.leases().of(task, element.incarnation());
     boolean placedByThisOpening = grant != null && grant.placedMillis() != Long.MIN_VALUE;
@@ -365,18 +383,23 @@ final class ReportReconciler {
             Reason.causeOf(why)));
   }
 
-  /** When it began by this home's clock: the host's may be minutes off. 0 = it never did. */
+  /**
+   * Converts the start time to the home's clock, because the host's may be minutes off. Returns 0
+   * if the task never started.
+   */
   private long startOf(GuestState.Ended ended) {
     long ran = ended.endedAtMillis() - ended.startedAtMillis();
     return ended.startedAtMillis() == 0 ? 0 : now.epochMillis() - Math.max(0, ran);
   }
 
-  /** Of what did not end by itself only its output is known, and why it is over. */
+  /**
+   * Builds the final state of an attempt for which only the output offsets and a reason are known.
+   */
   private static GuestState.Ended unseen(OutputEnds ends, Reason why) {
     return new GuestState.Ended(why == null ? null : Exit.withoutStatus(why), ends, 0, 0);
   }
 
-  /** It is over as its user wishes: for good, or to begin again. */
+  /** Finishes a task that the user cancelled, or requeues it if the user requested a restart. */
   private void cancelled(
       TaskKey task, TaskState element, Proof proof, GuestState.Ended ended, HostId host) {
     if (element.again()) {
@@ -414,7 +437,7 @@ final class ReportReconciler {
             element.incarnation(),
             host,
             ended.ends(),
-            // Its body here began after a move: the run began at the first host.
+            // After a migration, use the start time on the first host.
             element.movesCount() > 0 ? element.sinceMillis() : startOf(ended),
             now.epochMillis(),
             left ? ended.files().blob() : null));

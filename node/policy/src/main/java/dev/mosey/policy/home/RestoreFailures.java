@@ -6,18 +6,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Counts how often each host has failed to restore one image, and decides when the task gives the
- * image up. The node that took the image has the files that the task used, so the task waits for
- * that node as long as it is up, within a bound.
+ * Counts how often each host has failed to restore one image, and decides when to abandon the
+ * image. The node that created the image has the files that the task used, so the limit is higher
+ * while that node is up.
  *
- * @param image the image that is counted
+ * @param image the image that failed to restore
  * @param byHost the number of failures of each host
  */
 record RestoreFailures(Blob image, Map<NodeName, Integer> byHost) {
-  /** The second try follows a pause, in which other hosts get their turn. */
+  /** The second try follows a backoff, during which other hosts can take the task. */
   static final int TRIES = 2;
 
-  /** The pauses double, so with the default settings these take about an hour. */
+  /** The backoff doubles, so with the default settings these tries take about an hour. */
   static final int TRIES_WHILE_WAITING_FOR_SOURCE = 10;
 
   /** Returns the counts with one more failure. The counts of another image are dropped. */
@@ -32,7 +32,7 @@ record RestoreFailures(Blob image, Map<NodeName, Integer> byHost) {
     return byHost.getOrDefault(host, 0);
   }
 
-  /** Whether the latest failure on this host was the last try. */
+  /** True if the host has no tries left. */
   boolean isHopeless(NodeName host, boolean waitsForSource) {
     return of(host) >= (waitsForSource ? TRIES_WHILE_WAITING_FOR_SOURCE : TRIES);
   }

@@ -4,18 +4,18 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * When what waits will probably start. Nobody knows how long programs run, so what runs is taken to
- * be halfway, as the balancer takes it, and to end by its time limit at the latest. Each end lets
- * in the next task, which then runs for as long as the others usually do.
+ * Estimates when pending tasks will start. Run times are unknown, so like the balancer this class
+ * assumes that each running task is halfway done, capped by its time limit. Each completion starts
+ * the next task, which is assumed to run for the median duration.
  */
 final class StartForecast {
   private final PriorityQueue<Long> ends = new PriorityQueue<>();
   private final long usualMillis;
 
   /**
-   * A task that runs.
+   * A running task.
    *
-   * @param limitMillis its time limit; 0 = none
+   * @param limitMillis the time limit, or 0 for none
    */
   record Running(long ranMillis, long limitMillis) {
     private long restMillis() {
@@ -36,15 +36,16 @@ final class StartForecast {
             .orElse(0);
   }
 
-  /** Whether nothing runs, so that nobody can tell. */
+  /** True if no task is running, so no estimate is possible. */
   boolean isBlind() {
     return ends.isEmpty();
   }
 
   /**
-   * In how long the first of the next tasks starts. Whoever is asked about next starts after them.
+   * Appends tasks to the forecast, and returns the delay in milliseconds until the first one
+   * starts.
    *
-   * @param limitMillis of each of them; 0 = none
+   * @param limitMillis the time limit of each task, or 0 for none
    */
   long next(int tasks, long limitMillis) {
     long first = ends.element();

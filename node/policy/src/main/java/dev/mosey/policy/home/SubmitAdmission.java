@@ -9,7 +9,7 @@ import dev.mosey.protocol.job.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Whether a submit is taken in. */
+/** Validates a submission against the home's limits, and deduplicates it by idempotency key. */
 final class SubmitAdmission {
   private final Books books;
   private final HomeLinks links;

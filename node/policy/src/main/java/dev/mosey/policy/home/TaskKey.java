@@ -4,10 +4,10 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * One task within the books of one home.
+ * Identifies a task within one home.
  *
- * @param job the job's number
- * @param position the task's position in the job, from 0
+ * @param job the job number
+ * @param position the task's zero-based position in the job
  */
 public record TaskKey(long job, int position) implements Comparable<TaskKey> {
   @Override
@@ -16,7 +16,7 @@ public record TaskKey(long job, int position) implements Comparable<TaskKey> {
     return byJob != 0 ? byJob : Integer.compare(position, other.position);
   }
 
-  /** The process that this task of {@code job} is at run time. */
+  /** Returns the process ID of the task at a position in {@code job}. */
   static ProcessId process(NodeName home, Job job, int position) {
     return new ProcessId(home, job.number(), job.indexOf(position));
   }

@@ -7,18 +7,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A set of positions of a job, kept as runs, so that a hundred thousand tasks in the same state
- * cost as much as one. Adding and removing a run takes time logarithmic in the number of runs, plus
- * the runs that it swallows.
+ * A set of task positions stored as ranges, so that 100,000 consecutive tasks cost as much as one.
+ * Adding or removing a range takes logarithmic time for each range that it touches.
  */
 public final class TaskRangeSet {
-  /** Of most jobs most sets are empty, and there may be hundreds of thousands of jobs. */
+  /**
+   * Shared by all empty sets to save memory, because there may be hundreds of thousands of jobs.
+   * Never modified.
+   */
   private static final TreeMap<Integer, Integer> NONE = new TreeMap<>();
 
   private TreeMap<Integer, Integer> runs;
   private int size;
 
-  /** The empty set. */
+  /** Creates an empty set. */
   public TaskRangeSet() {
     runs = NONE;
   }
@@ -28,14 +30,14 @@ public final class TaskRangeSet {
     this.size = size;
   }
 
-  /** From runs in any order, overlapping or not. */
+  /** Creates a set from ranges, which may overlap and be in any order. */
   public static TaskRangeSet of(List<Run> runs) {
     TaskRangeSet result = new TaskRangeSet();
     runs.forEach(result::add);
     return result;
   }
 
-  /** The positions 0 to {@code size - 1}. */
+  /** Returns the set of positions 0 to {@code size - 1}. */
   public static TaskRangeSet all(int size) {
     TaskRangeSet result = new TaskRangeSet();
     if (size > 0) {
@@ -44,12 +46,12 @@ public final class TaskRangeSet {
     return result;
   }
 
-  /** An independent copy. */
+  /** Returns an independent copy. */
   public TaskRangeSet copy() {
     return new TaskRangeSet(runs, size);
   }
 
-  /** Adds every position of the run; those that are in it already stay. */
+  /** Adds all positions in the range. */
   public void add(Run run) {
     int from = run.from();
     int to = run.to();
@@ -57,7 +59,7 @@ public final class TaskRangeSet {
     if (left != null && left.getValue() >= from - 1) {
       from = left.getKey();
     }
-    // A run that touches on the right ends at to + 1 at most in its beginning.
+    // Merge every range that starts at or before to + 1, since it overlaps or is adjacent.
     Map.Entry<Integer, Integer> next = runs.ceilingEntry(from);
     while (next != null && next.getKey() <= (long) to + 1) {
       to = Math.max(to, next.getValue());
@@ -77,7 +79,7 @@ public final class TaskRangeSet {
     add(Run.of(position));
   }
 
-  /** Takes out every position of the run that is in it. */
+  /** Removes all positions in the range. */
   public void remove(Run run) {
     Map.Entry<Integer, Integer> entry = runs.floorEntry(run.to());
     while (entry != null && entry.getValue() >= run.from()) {
@@ -100,34 +102,33 @@ public final class TaskRangeSet {
     }
   }
 
-  /** Takes out one position. */
+  /** Removes one position. */
   public void remove(int position) {
     remove(Run.of(position));
   }
 
-  /** Takes out all. */
   void clear() {
     runs = NONE;
     size = 0;
   }
 
-  /** Whether the position is in it. */
+  /** True if the set contains the position. */
   public boolean contains(int position) {
     Map.Entry<Integer, Integer> entry = runs.floorEntry(position);
     return entry != null && entry.getValue() >= position;
   }
 
-  /** Whether nothing is in it. */
+  /** True if the set is empty. */
   public boolean isEmpty() {
     return size == 0;
   }
 
-  /** How many positions are in it. */
+  /** Returns the number of positions. */
   public int size() {
     return size;
   }
 
-  /** All runs in ascending order, as long as they can be. */
+  /** Returns the merged ranges in ascending order. */
   public List<Run> runs() {
     List<Run> result = new ArrayList<>(runs.size());
     runs.forEach((from, to) -> result.add(new Run(from, to)));
@@ -135,10 +136,10 @@ public final class TaskRangeSet {
   }
 
   /**
-   * The first runs.
+   * Returns the lowest positions as ranges.
    *
-   * @param positionsMax at most so many positions in all
-   * @param runsMax at most so many runs
+   * @param positionsMax the maximum total number of positions
+   * @param runsMax the maximum number of ranges
    */
   public List<Run> first(int positionsMax, int runsMax) {
     List<Run> result = new ArrayList<>();
@@ -154,7 +155,7 @@ public final class TaskRangeSet {
     return result;
   }
 
-  /** The positions of the run that are in this set. */
+  /** Returns the parts of a range that are in this set. */
   public List<Run> within(Run run) {
     List<Run> result = new ArrayList<>();
     Integer start = runs.floorKey(run.from());
@@ -172,7 +173,7 @@ public final class TaskRangeSet {
     return result;
   }
 
-  /** What is in both. */
+  /** Returns the intersection of the two sets. */
   public TaskRangeSet and(TaskRangeSet other) {
     TaskRangeSet result = new TaskRangeSet();
     for (Run run : other.runs()) {
@@ -181,7 +182,7 @@ public final class TaskRangeSet {
     return result;
   }
 
-  /** What is in this and not in the other. */
+  /** Returns the positions that are in this set but not in the other. */
   public TaskRangeSet minus(TaskRangeSet other) {
     TaskRangeSet result = copy();
     other.runs.forEach((from, to) -> result.remove(new Run(from, to)));

@@ -18,40 +18,40 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * A task that deviates from its job: it is placed, or was before. Immutable.
+ * The immutable, individual state of a task that is or has been placed.
  *
- * @param position in the job
- * @param phase what holds now
- * @param incarnation the last one given out
- * @param host who has it ({@code PLACED}), or had it last
- * @param image from where the present incarnation goes on, or the next one; null = the beginning
- * @param checkpoint the newest kept at home, or null
- * @param checkpointOf incarnation that packed {@code checkpoint}; 0 when there is none
- * @param move the last attempt to move that was decided, either way
- * @param movesCount how often it moved
- * @param moves the newest moves, at most {@link #MOVES_KEPT}
- * @param failures how often it failed by itself and was run again
- * @param restarts how often it went back to the queue after a host had taken it
- * @param cancelled whether its end is asked for
- * @param lapsed whether it waits because its lease lapsed or its node was forgotten: its last host
- *     may still say how it ended
- * @param sinceMillis when it came into this phase, epoch milliseconds
- * @param ending how it ended, when {@code ENDED}
- * @param why why it went back to the queue, or its last move was aborted, or null
- * @param losses nodes that were lost while it ran there, the oldest first, at most {@link
- *     #LOSSES_KEPT}; forgotten when it is released
- * @param held why it alone of its job waits until released, or null
- * @param earlier the one kept at home before {@code checkpoint}, for when that can't be read; or
+ * @param position the position in the job
+ * @param phase the current phase
+ * @param incarnation the latest attempt number
+ * @param host the current host if {@code PLACED}, otherwise the last one
+ * @param image the image from which the current or next attempt resumes; null to start from the
+ *     beginning
+ * @param checkpoint the latest checkpoint stored at the home, or null
+ * @param checkpointOf the attempt that created {@code checkpoint}, or 0
+ * @param move the number of the last migration that was committed or aborted
+ * @param movesCount the number of migrations
+ * @param moves the latest migrations, at most {@link #MOVES_KEPT}
+ * @param failures how often the task failed and was retried
+ * @param restarts how often the task was requeued after a host had accepted it
+ * @param cancelled whether termination has been requested
+ * @param lapsed true if the task is pending because its lease expired or its node was forgotten;
+ *     the last host may still report an exit
+ * @param sinceMillis when the task entered this phase, in epoch milliseconds
+ * @param ending the exit, if {@code ENDED}
+ * @param why why the task was requeued or its last migration was aborted, or null
+ * @param losses the nodes lost while running the task, oldest first, at most {@link #LOSSES_KEPT};
+ *     cleared on release
+ * @param held why the task is held individually, or null
+ * @param earlier the previous checkpoint at the home, used if {@code checkpoint} is unreadable; or
  *     null
- * @param earlierOf incarnation that packed {@code earlier}; 0 when there is none
- * @param failedOn nodes on which it failed by itself, the newest last, at most {@link
- *     #FAILED_ON_KEPT}
- * @param notBeforeMillis when it may start again, epoch milliseconds; 0 = at once
- * @param frozen by whom it was frozen, or is to be ({@code HAND}, while it is placed); else null
- * @param freezes how often its hosts have frozen it
- * @param again whether it is to begin again when it has ended, whose end is asked for
- * @param attempts where it ran before it went back to the queue, the newest last, at most {@link
- *     #ATTEMPTS_KEPT}
+ * @param earlierOf the attempt that created {@code earlier}, or 0
+ * @param failedOn the nodes on which the task failed, oldest first, at most {@link #FAILED_ON_KEPT}
+ * @param notBeforeMillis the earliest restart time in epoch milliseconds, or 0 for no delay
+ * @param frozen the initiator of a freeze, or null; {@code HAND} on a placed task is a manual
+ *     request
+ * @param freezes how often hosts have frozen the task
+ * @param again whether the task restarts after the requested termination
+ * @param attempts the earlier attempts, oldest first, at most {@link #ATTEMPTS_KEPT}
  * @param cause the code for {@code why}
  */
 public record TaskState(
@@ -83,29 +83,29 @@ public record TaskState(
     boolean again,
     List<Attempt> attempts,
     Cause cause) {
-  /** So many moves of each task are kept in memory; the rest is in the ledger. */
+  /** The number of migrations retained per task. Older ones are only in the move ledger. */
   public static final int MOVES_KEPT = 32;
 
-  /** So many losses of nodes under a task are remembered, the newest. */
+  /** The number of recent node losses retained per task. */
   public static final int LOSSES_KEPT = 16;
 
-  /** So many nodes on which a task failed are remembered. */
+  /** The maximum length of the list of nodes on which a task has failed. */
   public static final int FAILED_ON_KEPT = 16;
 
-  /** So many of its attempts are remembered. */
+  /** The number of earlier attempts retained per task. */
   public static final int ATTEMPTS_KEPT = 16;
 
   /**
-   * A time in which it ran and did not come to its end.
+   * An earlier run of the task, after which it was requeued.
    *
-   * @param host where it was at last
-   * @param incarnation its last there
-   * @param startedAtMillis when it was placed
-   * @param endedAtMillis when it was known not to run any more
-   * @param why it went back to the queue, or null
-   * @param interruption how its host stopped it; null if it failed or the user restarted it
-   * @param resumedFromMillis when the image was taken from which the next attempt started; 0 if
-   *     that started from the beginning, null if it has not been placed
+   * @param host the last host of the run
+   * @param incarnation the attempt number on that host
+   * @param startedAtMillis when the task was placed
+   * @param endedAtMillis when the task was known to have stopped
+   * @param why why the task was requeued, or null
+   * @param interruption how the host stopped the task; null if it failed or the user restarted it
+   * @param resumedFromMillis the creation time of the image from which the next attempt resumed; 0
+   *     if that attempt started from the beginning, null if it has not been placed
    * @param cause the code for {@code why}
    */
   public record Attempt(
@@ -140,26 +140,26 @@ public record TaskState(
   public enum Interruption {
     /** The host handed over an image, as for a freeze or a migration. */
     SAVED,
-    /** The task may have run on after its last checkpoint. */
+    /** The task may have kept running after its last checkpoint. */
     LOST
   }
 
   /**
-   * A node was lost while the task ran there.
+   * The loss of a node that was running the task.
    *
-   * @param node which
-   * @param incarnation that ran there
-   * @param atMillis when the node was heard last, or that it had been restarted; epoch milliseconds
+   * @param node the lost node
+   * @param incarnation the attempt that ran on the node
+   * @param atMillis when the node last reported or its restart was detected, in epoch milliseconds
    */
   public record Loss(NodeName node, int incarnation, long atMillis) {}
 
-  /** What holds for a task. */
+  /** The lifecycle phase of a task. */
   public enum Phase {
-    /** In the queue. */
+    /** Pending in the queue. */
     WAITING,
-    /** Given to a host. */
+    /** Assigned to a host. */
     PLACED,
-    /** Over. */
+    /** Finished, with any outcome. */
     ENDED
   }
 
@@ -182,7 +182,7 @@ public record TaskState(
     return Reason.of(FreezeOrders.isWished(this) ? Cause.FROZEN : Cause.HOSTS_DIED, held);
   }
 
-  /** A task that waits and was given out {@code incarnation} times. */
+  /** Creates the state of a pending task whose last attempt number was {@code incarnation}. */
   static TaskState waiting(int position, int incarnation, long at) {
     Draft draft = new Draft(position);
     draft.phase = Phase.WAITING;
@@ -191,22 +191,25 @@ public record TaskState(
     return draft.done();
   }
 
-  /** Whether it waits for its time, after it has failed. */
+  /** True if the task is pending with a retry delay. */
   boolean rests() {
     return phase == Phase.WAITING && notBeforeMillis > 0;
   }
 
-  /** Whether not every node will do for it: it has failed by itself, or goes on from an image. */
+  /**
+   * True if the task is pending and its placement is constrained by earlier failures or by its
+   * image.
+   */
   boolean isTriedAgain() {
     return phase == Phase.WAITING && (!failedOn.isEmpty() || needs() != null);
   }
 
-  /** What the machine must be on which it goes on from its image; null = any. */
+  /** Returns the kind of machine that can restore the task's image, or null for any. */
   MachineCompatibility needs() {
     return image == null ? null : MachineCompatibility.ofImage(image.format());
   }
 
-  /** Whether the task is with a host. */
+  /** True if the task is assigned to a host. */
   public boolean isPlaced() {
     return phase == Phase.PLACED;
   }
@@ -225,7 +228,7 @@ public record TaskState(
     return draft.done();
   }
 
-  /** Whether the present incarnation was handed over by a migration, not started from the queue. */
+  /** True if the current attempt arrived by migration rather than from the queue. */
   public boolean cameByMove() {
     return phase == Phase.PLACED
         && !moves.isEmpty()
@@ -233,7 +236,7 @@ public record TaskState(
         && moves.getLast().to().node().equals(host.node());
   }
 
-  /** Returns the node on which the task ran before its present incarnation, or null. */
+  /** Returns the node on which the task ran before its current attempt, or null. */
   NodeName lastRanOn() {
     if (cameByMove()) {
       return moves.getLast().from().node();
@@ -260,7 +263,7 @@ public record TaskState(
     return result.subList(Math.max(0, result.size() - most), result.size());
   }
 
-  /** When it was given to its present host, epoch milliseconds. */
+  /** Returns when the task was assigned to its current host, in epoch milliseconds. */
   public long hostSinceMillis() {
     return moves.isEmpty() ? sinceMillis : Math.max(sinceMillis, moves.getLast().atMillis());
   }
@@ -319,7 +322,7 @@ public record TaskState(
     }
     draft.frozen = FreezeOrders.isWished(this) ? frozen : e.frozen();
     draft.freezes += draft.frozen == null || FreezeOrders.isWished(this) ? 0 : 1;
-    // What became of an attempt that nobody wanted any more is nothing to go by.
+    // Ignore any late result of an attempt that the user has restarted.
     draft.lapsed = !again && (e.proof() == Proof.LEASE_LAPSED || e.proof() == Proof.FORGOTTEN);
     draft.cancelled &= !again;
     draft.again = false;
@@ -356,8 +359,8 @@ public record TaskState(
       return this;
     }
     Draft draft = new Draft(this);
-    // The same bytes at home are worth more than at a host that may go away; and what came home
-    // only after the lease had lapsed is more than what was known then.
+    // Prefer the home's copy of the same image, because the host may fail. Also prefer a checkpoint
+    // that arrived after the lease expired, because it is newer.
     boolean same = image != null && image.blob().equals(kept.blob());
     boolean further = phase == Phase.WAITING && lapsed && of == incarnation;
     draft.image = same || further ? kept : image;
@@ -370,7 +373,10 @@ public record TaskState(
     return draft.done();
   }
 
-  /** These bytes can't be read at home any more: what was to go on from them goes further back. */
+  /**
+   * Returns the state without an unreadable image, falling back to the previous checkpoint if there
+   * is one.
+   */
   TaskState imageLost(Blob blob, String reason) {
     Draft draft = new Draft(this);
     if (earlier != null && earlier.blob().equals(blob)) {
@@ -398,7 +404,7 @@ public record TaskState(
     return draft.done();
   }
 
-  /** It runs, and is to end and to begin again. */
+  /** Returns the state after a request to terminate and restart the task. */
   TaskState againAsked() {
     Draft draft = new Draft(this);
     draft.cancelled = true;
@@ -433,7 +439,7 @@ public record TaskState(
     return draft.done();
   }
 
-  /** Nothing is held against it any more, and it need not rest. */
+  /** Returns the state without any hold, freeze, retry delay or node losses. */
   TaskState released() {
     Draft draft = new Draft(this);
     draft.losses = List.of();
@@ -443,7 +449,10 @@ public record TaskState(
     return draft.done();
   }
 
-  /** The host of this incarnation was not lost: it was cut off, and has said so. */
+  /**
+   * Returns the state without an attempt's node loss, after the host has reported that it was only
+   * partitioned.
+   */
   TaskState cleared(int of) {
     Draft draft = new Draft(this);
     draft.losses = losses.stream().filter(loss -> loss.incarnation() != of).toList();
@@ -452,24 +461,27 @@ public record TaskState(
   }
 
   /**
-   * Whether an image lies on the line that the task's output at home is: where each incarnation
-   * goes on, the output is cut back to. What was packed beyond such a cut must not be gone on from
-   * any more: the output that it presumes is gone, and what was written since is another's. So only
-   * that counts which the last incarnation has packed, and from which the present one goes on.
+   * True if the image is consistent with the task's output at the home. Each attempt truncates the
+   * output to the point from which it resumes, which invalidates older attempts' images beyond that
+   * point. The only valid images are those of the latest attempt and the one from which that
+   * attempt resumes.
    *
-   * @param of incarnation that packed it
+   * @param of the attempt that created the image
    */
   boolean leadsOn(int of, Image packed) {
     boolean asLast = of == incarnation && (phase == Phase.PLACED || lapsed);
     return asLast || image != null && image.blob().equals(packed.blob());
   }
 
-  /** Whether this is one of the two images that are kept at home. */
+  /** True if the image is one of the two checkpoints stored at the home. */
   boolean keeps(Image one) {
     return one.equals(checkpoint) || one.equals(earlier);
   }
 
-  /** From where a next incarnation goes on: the newest that is known; null = the beginning. */
+  /**
+   * Returns the latest image from which a new attempt can resume, or null to start from the
+   * beginning.
+   */
   public Image resumeFrom() {
     if (checkpoint != null && (checkpointOf == incarnation || image == null)) {
       return checkpoint;
@@ -477,7 +489,7 @@ public record TaskState(
     return image;
   }
 
-  /** A task while it is being changed. */
+  /** A mutable copy of a task state, used to build the next state. */
   private static final class Draft {
     private final int position;
     private Phase phase;

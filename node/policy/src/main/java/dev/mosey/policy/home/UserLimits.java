@@ -7,16 +7,16 @@ import dev.mosey.protocol.wire.UserLoad;
 import java.util.Map;
 
 /**
- * What one user may have at once, over all homes.
+ * Limits on each user's concurrent usage across all homes.
  *
- * @param eachUser for everybody who is not named
- * @param users for single users, by name
+ * @param eachUser the limit for users who have no entry in {@code users}
+ * @param users individual limits, by user name
  */
 public record UserLimits(Limit eachUser, Map<String, Limit> users) {
-  /** Everybody may have everything. */
+  /** No limits for any user. */
   public static final UserLimits NONE = new UserLimits(Limit.NONE, Map.of());
 
-  /** So much is lost at most where parts of a core are added up. */
+  /** The tolerance for rounding errors in sums of fractional cores. */
   private static final double ROUNDING = 1e-6;
 
   /** Copies the map. */
@@ -25,18 +25,18 @@ public record UserLimits(Limit eachUser, Map<String, Limit> users) {
   }
 
   /**
-   * For one user; 0 = no limit.
+   * The limits of one user. 0 means unlimited.
    *
-   * @param running tasks that run
-   * @param waiting tasks that wait
-   * @param cores of what runs
-   * @param memoryMb of what runs, as it asked for it
+   * @param running the maximum number of running tasks
+   * @param waiting the maximum number of pending tasks
+   * @param cores the maximum total cores of running tasks
+   * @param memoryMb the maximum total memory requested by running tasks
    */
   public record Limit(int running, int waiting, double cores, long memoryMb) {
-    /** Everything. */
+    /** No limits. */
     public static final Limit NONE = new Limit(0, 0, 0, 0);
 
-    /** How many tasks that ask for this may start beside what the user has. */
+    /** Returns how many more tasks of this size may start, given the user's current load. */
     int room(Resources task, UserLoad has) {
       double room = running == 0 ? Integer.MAX_VALUE : running - has.running();
       if (cores > 0) {
@@ -48,7 +48,7 @@ public record UserLimits(Limit eachUser, Map<String, Limit> users) {
       return (int) Math.max(0, room);
     }
 
-    /** As users are shown it; null without any. */
+    /** Returns the limits for display, or null if there are none. */
     ShareView.Limits view() {
       return equals(NONE)
           ? null
@@ -64,12 +64,12 @@ public record UserLimits(Limit eachUser, Map<String, Limit> users) {
     }
   }
 
-  /** Whether nobody has a limit: then nothing is counted. */
+  /** True if no user has a limit, so loads need not be tracked. */
   boolean isOff() {
     return eachUser.equals(Limit.NONE) && users.values().stream().allMatch(Limit.NONE::equals);
   }
 
-  /** That of a user. */
+  /** Returns the limit that applies to a user. */
   Limit of(String user) {
     return users.getOrDefault(user, eachUser);
   }

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the users of a home have and want now, kept with the jobs so that no command looks at all of
- * them; while nobody has a limit it does nothing at all.
+ * Keeps running totals of each user's running and pending tasks at one home, so that no command
+ * scans all jobs. Does nothing if no user has a limit.
  */
 final class UserLoads {
   private final boolean isOff;
@@ -20,7 +20,10 @@ final class UserLoads {
     this.isOff = limits.isOff();
   }
 
-  /** Counts the job in, or with a sign of -1 out; to be called on both sides of each change. */
+  /**
+   * Adds the job to the totals, or removes it if {@code sign} is -1. Call this before and after
+   * each change.
+   */
   void count(Job job, int sign) {
     if (isOff) {
       return;
@@ -36,7 +39,7 @@ final class UserLoads {
         });
   }
 
-  /** What so many tasks of a job have. */
+  /** Returns the load of this many running tasks of a job. */
   static UserLoad running(JobSpec spec, int tasks) {
     double cores = Loads.demand(spec.resources());
     return new UserLoad(tasks, 0, tasks * cores, tasks * spec.resources().memoryMb());
@@ -46,7 +49,7 @@ final class UserLoads {
     return users.getOrDefault(user, UserLoad.NONE);
   }
 
-  /** Of those who have most. */
+  /** Returns the loads of the users with the most running tasks. */
   Map<String, UserLoad> most(int count) {
     Map<String, UserLoad> result = new TreeMap<>();
     users.entrySet().stream()

@@ -6,7 +6,9 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.UserLoad;
 
-/** How much more each user may have, by what the jobs here and those of all other homes have. */
+/**
+ * Checks jobs against the per-user limits, counting the user's load at this home and at all others.
+ */
 final class UserQuota {
   private static final double MB_OF_GB = 1024;
   private static final String CORE = "core";
@@ -26,12 +28,12 @@ final class UserQuota {
     return books.index().userLoads().of(user).plus(links.elsewhere(user));
   }
 
-  /** How many tasks of the job may start, the user's limit alone counted. */
+  /** Returns how many tasks of the job the user's limits allow to start. */
   int of(Job job) {
     return of(job, UserLoad.NONE);
   }
 
-  /** The same when these of the user start as well. */
+  /** Returns how many tasks of the job may start in addition to the {@code starting} load. */
   int of(Job job, UserLoad starting) {
     String user = job.spec().user();
     return limits.isOff()
@@ -39,7 +41,7 @@ final class UserQuota {
         : limits.of(user).room(job.spec().resources(), has(user).plus(starting));
   }
 
-  /** Why none of the job may start now; null when one may. */
+  /** Explains which limit blocks the job, or returns null if a task may start. */
   String lack(Job job) {
     if (of(job) > 0) {
       return null;
@@ -66,7 +68,7 @@ final class UserQuota {
     return prefix + user + " has " + of(has, what) + " (the limit is " + bare(limit, what) + ")";
   }
 
-  /** Why the limit lets no task of this ever start; null when it does. */
+  /** Explains why even a single task exceeds the user's limit, or returns null if it fits. */
   private String never(JobSpec spec) {
     Limit limit = limits.of(spec.user());
     Resources task = spec.resources();
@@ -89,7 +91,7 @@ final class UserQuota {
         + bare(limit, what);
   }
 
-  /** Why this is not taken in; null when it is. */
+  /** Returns a refusal if the submission exceeds the user's limits, otherwise null. */
   Decision refusal(JobSpec spec) {
     if (limits.isOff()) {
       return null;
@@ -123,12 +125,12 @@ final class UserQuota {
     return number(limit) + (what.equals(GB) ? " GB" : "");
   }
 
-  /** So many of them. */
+  /** Formats an amount with its unit, in the plural if needed. */
   private static String of(double count, String what) {
     return number(count) + " " + what + (count == 1 || what.equals(GB) ? "" : "s");
   }
 
-  /** With two digits behind the point at most, and none that says nothing. */
+  /** Formats a number with at most two decimals and no trailing zeros. */
   private static String number(double value) {
     double rounded = Math.rint(value * 100) / 100;
     return rounded == Math.rint(rounded) ? Long.toString((long) rounded) : Double.toString(rounded);

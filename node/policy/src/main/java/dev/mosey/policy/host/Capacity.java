@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How much a host takes.
+ * The total capacity of a host.
  *
- * @param resources what all guests together may ask for
- * @param slots how many guests at most
- * @param devices those resources that are handed out by the piece, each piece by its name
+ * @param resources the resources available to all guests together
+ * @param slots the maximum number of guests
+ * @param devices the IDs of individually assigned devices, such as GPUs, by resource name
  */
 public record Capacity(Resources resources, int slots, Map<String, List<String>> devices) {
-  /** Without such pieces. */
+  /** Creates a capacity without devices. */
   public Capacity(Resources resources, int slots) {
     this(resources, slots, Map.of());
   }

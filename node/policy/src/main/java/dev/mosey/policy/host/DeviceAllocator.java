@@ -9,21 +9,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Hands out what a machine has by the piece, like GPUs. How many are free is for others to count; a
- * piece is somebody's until nothing runs any more that could use it.
+ * Assigns individual devices, such as GPUs, to guests. A device stays assigned until the guest's
+ * workload has exited. Resource totals are tracked by {@link GuestTable}.
  */
 final class DeviceAllocator {
-  /** Amounts are kept to a thousandth. */
+  /** Half of the resolution of resource amounts, which is 0.001. */
   private static final double HALF_OF_THE_LEAST = 0.0005;
 
   private DeviceAllocator() {}
 
   /**
-   * The pieces that a guest gets, by resource; null as long as others have too many of them. Who
-   * asks for less than one shares it with others of the kind.
+   * Returns the device IDs for a guest by resource, or null if too few are free. Fractional
+   * requests share a device.
    *
-   * @param all what the machine has, by resource
-   * @param guests of this machine
+   * @param all the machine's device IDs, by resource
+   * @param guests all guests on this machine
    */
   static Map<String, List<String>> choose(
       Map<String, List<String>> all, Resources wanted, Collection<Guest> guests) {

@@ -18,38 +18,40 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One incarnation of one process as its host knows it; immutable.
+ * The immutable state of one task attempt on its host.
  *
- * @param id the process
- * @param incarnation which
- * @param spec what it is; null when it was refused unseen or came from the spool
- * @param phase what is done with it
- * @param bodyThere whether a body was started that is not known to be gone
- * @param lease until when it may run
- * @param startImage from where it goes on; null from the beginning
- * @param imageReady whether {@code startImage} is in this node's store, or none is needed
- * @param entry its line of {@code --each-line}, or null
- * @param lastMove number of its last attempt to move, over all hosts
- * @param move the attempt under way, or null
- * @param image the newest packed here, or null; once it has ended, the files that it has left
- * @param ends output produced, at the image or at the end
- * @param exit how it ended, or null
- * @param outputTaken whether the home has all output of what has ended
- * @param refusal why it never ran, or null
- * @param why the reason for its end or refusal, or null; older daemons hand over only a text
- * @param leaving why it is to leave this host although its home did not ask for it, or null
- * @param arrivedAtMillis when it came here, epoch milliseconds
- * @param startedAtMillis when its body started, epoch milliseconds; 0 before
- * @param endedAtMillis when its body ended, epoch milliseconds; 0 before
- * @param cpuMillis processor time here
- * @param rssBytes resident memory
- * @param progress what it says of itself, or null
- * @param savedAtMillis when it was last asked to save itself here, or began; boot-time milliseconds
- * @param cutOff whether its lease lapsed while this host was awake
- * @param frozen by whom it is to be frozen, or was; null when it is not
- * @param devices what its body has for itself, by resource; a daemon before this one did not say
- * @param wroteAtMillis when its output last grew here, epoch milliseconds; 0 = it has not
- * @param checkpointFailure its last failed checkpoint, or null
+ * @param id the task
+ * @param incarnation the attempt number
+ * @param spec the job spec; null if the guest was refused before its start order or loaded from the
+ *     spool
+ * @param phase the lifecycle phase
+ * @param bodyThere true if a workload was started and is not known to have exited
+ * @param lease the lease under which the guest may run
+ * @param startImage the image to resume from, or null to start from the beginning
+ * @param imageReady true if {@code startImage} is in this node's store or none is needed
+ * @param entry the task's line of {@code --each-line}, or null
+ * @param lastMove the task's latest migration number, across all hosts
+ * @param move the migration in progress, or null
+ * @param image the latest checkpoint taken here or, after the exit, the result files; may be null
+ * @param ends the output offsets at the checkpoint or the exit
+ * @param exit the exit status, or null
+ * @param outputTaken true if the task has exited and the home has acknowledged all its output
+ * @param refusal why the guest never ran, or null
+ * @param why the reason for the exit or refusal, or null; older daemons hand over only a text
+ * @param leaving why the host is evicting the guest, or null
+ * @param arrivedAtMillis when the guest arrived, in epoch milliseconds
+ * @param startedAtMillis when the workload started, in epoch milliseconds, or 0
+ * @param endedAtMillis when the workload exited, in epoch milliseconds, or 0
+ * @param cpuMillis the CPU time used on this host
+ * @param rssBytes the resident memory
+ * @param progress the progress that the program reports, or null
+ * @param savedAtMillis when the workload started or was last asked to checkpoint, in boot-time
+ *     milliseconds
+ * @param cutOff true if the lease expired while this daemon was running normally
+ * @param frozen the initiator of a pending or completed freeze, or null
+ * @param devices the assigned device IDs by resource; older daemons omit this
+ * @param wroteAtMillis when the task last produced output here, in epoch milliseconds, or 0
+ * @param checkpointFailure the last checkpoint failure, or null
  */
 public record Guest(
     ProcessId id,
@@ -82,87 +84,92 @@ public record Guest(
     Map<String, List<String>> devices,
     long wroteAtMillis,
     Report.CheckpointFailure checkpointFailure) {
-  /** Nobody has none. */
+  /** Replaces an absent device map with an empty one. */
   public Guest {
     devices = devices == null ? Map.of() : devices;
   }
 
-  /** The newest image of it that is here: packed here, or come with it; or null. */
+  /**
+   * Returns the guest's latest image on this host, either a checkpoint or the start image, or null.
+   */
   Image lastImage() {
     return image != null || !imageReady ? image : startImage;
   }
 
-  /** What a host does with a guest. */
+  /** The lifecycle phase of a guest on its host. */
   public enum Phase {
-    /** Accepted ahead of room: it takes none, and is given back when it gets none soon. */
+    /**
+     * Prefetched while the host was full. Uses no capacity, and returns to the home unless it
+     * starts soon.
+     */
     QUEUED,
-    /** Waits for a lease, its image, or an older incarnation's body to be gone. */
+    /** Waiting for a lease, its image, or the exit of an older attempt's workload. */
     PREPARING,
-    /** Its body was asked to start. */
+    /** The workload has been asked to start. */
     STARTING,
-    /** Its body runs. */
+    /** The workload is running. */
     RUNNING,
-    /** A target was asked for room; it runs on. */
+    /** Still running while a migration target is asked to reserve capacity. */
     OFFERING,
-    /** Its body was asked to pause, for a move or because the lease is about to end. */
+    /** The workload has been asked to pause for a migration, freeze or checkpoint. */
     PAUSING,
-    /** Paused for a move; the target takes the image. */
+    /** Paused and checkpointed while the migration target fetches the image. */
     PACKED,
-    /** Paused; the home is asked for the commit and alone decides: see {@link Guest#asks}. */
+    /** Paused until the home commits or aborts the migration; see {@link Guest#asks}. */
     ASKING,
-    /** Paused because the lease is about to end. */
+    /** Paused because the lease is about to expire. */
     PARKED,
-    /** Stands still because it is frozen and can't be packed; keeps its slot and its memory. */
+    /** Suspended in place because it cannot be checkpointed. Keeps its slot and memory. */
     FROZEN,
-    /** Asked to end. */
+    /** The workload has been asked to terminate. */
     STOPPING,
-    /** Its body has ended; its output is still on the way home. */
+    /** The workload has exited, and its output is still being sent to the home. */
     DRAINING,
-    /** Ended; kept until the home has recorded it. */
+    /** Finished, and retained until the home has recorded the exit. */
     ENDED,
     /**
-     * It runs here no more in this incarnation, but for a body that is being killed, of which its
-     * home hears as running; image kept until the home drops it.
+     * The attempt stopped without finishing the task. It is reported as running until its workload
+     * has been killed, and its image is retained until the home drops it.
      */
     LEFT,
-    /** Never ran and never will in this incarnation. */
+    /** The attempt was rejected and never ran. */
     REFUSED;
 
-    /** Whether nothing of this incarnation is to run here any more. */
+    /** True if the attempt will not run on this host again. */
     public boolean isOver() {
       return this == ENDED || this == LEFT || this == REFUSED;
     }
 
-    /** Whether its body is still to be started. */
+    /** True if the workload has yet to be started. */
     boolean awaitsStart() {
       return this == QUEUED || this == PREPARING;
     }
 
-    /** Whether it takes room. */
+    /** True if a guest in this phase occupies a slot and resources. */
     public boolean takesRoom() {
       return !isOver() && this != DRAINING && this != QUEUED;
     }
   }
 
   /**
-   * Whether its home is asked for the commit of its move. A body that would begin again at the
-   * target is ended first: it holds locks, ports and files as long as it is there, however still it
-   * stands.
+   * True if reports ask the home to commit the guest's migration. A workload that will restart on
+   * the target must exit first, because it holds locks, ports and files even while paused.
    */
   boolean asks() {
     return phase == Phase.ASKING && !(bodyThere && image == null);
   }
 
   /**
-   * An attempt to move.
+   * An outgoing migration in progress.
    *
-   * @param number of this attempt
-   * @param node where to
-   * @param target the same in its session, once it has answered
-   * @param reason one word of the move ledger
-   * @param gainSeconds predicted
-   * @param until when it is given up unless the commit was asked for, boot-time milliseconds
-   * @param pausedAtMillis epoch milliseconds of the safe point; 0 before
+   * @param number the task's migration number
+   * @param node the target node
+   * @param target the target's session, or null until it has replied
+   * @param reason the reason code used in the move ledger
+   * @param gainSeconds the predicted time saved
+   * @param until when the migration is aborted unless its commit has been requested, in boot-time
+   *     milliseconds
+   * @param pausedAtMillis when the workload paused, in epoch milliseconds, or 0
    */
   public record Move(
       int number,

@@ -13,7 +13,7 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
 import java.util.Map;
 
-/** A guest while it is being changed. */
+/** A mutable copy of a {@link Guest}, used to build its next state. */
 final class GuestBuilder {
   final ProcessId id;
   final int incarnation;

@@ -5,9 +5,9 @@ import dev.mosey.protocol.job.FrozenBy;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /**
- * Guests that are frozen: a move to nowhere. Each is paused and packed as for any other move, and
- * leaves with its image, from which it goes on when its home gives it out again. One that can't be
- * packed stands still in its place.
+ * Freezes and thaws guests. A freeze is a migration without a target: the guest is paused,
+ * checkpointed and removed, and resumes from its image when the home places it again. A guest that
+ * cannot be checkpointed is suspended in place.
  */
 final class GuestFreezing {
   private final HostTransition handling;
@@ -16,7 +16,9 @@ final class GuestFreezing {
     this.handling = handling;
   }
 
-  /** Its host wishes it: only what can be packed, and only where it runs without more ado. */
+  /**
+   * Freezes a guest on the host's initiative, if it is running, unlocked and supports checkpoints.
+   */
   void byHost(Guest guest, FrozenBy by) {
     boolean can =
         guest != null
@@ -29,7 +31,7 @@ final class GuestFreezing {
     }
   }
 
-  /** Its home wishes it; said again until the report agrees. */
+  /** Applies a freeze or thaw order. The home repeats the order until a report confirms it. */
   void byHome(Guest guest, boolean frozen) {
     if (guest == null) {
       return;
@@ -42,8 +44,8 @@ final class GuestFreezing {
   }
 
   /**
-   * What is at home elsewhere stands still, wherever it is in its life, or goes on. What has not
-   * begun is given back: it may begin at once on another node.
+   * Suspends the guests of other homes while the machine's owner is active, and resumes them
+   * afterwards. Guests that have not started are refused, so that they can start elsewhere at once.
    */
   void ownerNeeds(boolean all) {
     handling.table.ownerNeeds = all;
@@ -80,7 +82,8 @@ final class GuestFreezing {
         draft.frozen = by;
         stands(draft);
       }
-      // A start can't be paused, and of a move only its home decides: both are told again.
+      // A starting workload cannot pause, and only the home resolves a commit request. The order
+      // will be repeated.
       case STARTING, ASKING -> {}
       case FROZEN, STOPPING, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
@@ -95,7 +98,10 @@ final class GuestFreezing {
     handling.put(draft);
   }
 
-  /** It stands still: it leaves with what was packed, or stays as it is when that is nothing. */
+  /**
+   * Completes the freeze of a paused guest. With an image, the guest leaves the host. Without one,
+   * it stays suspended if the freeze was manual, and resumes otherwise.
+   */
   void stands(GuestBuilder draft) {
     if (draft.image != null) {
       handling.leave(

@@ -14,7 +14,7 @@ import dev.mosey.protocol.wire.OfferAnswer;
 import dev.mosey.protocol.wire.OfferWithdrawn;
 import dev.mosey.protocol.wire.TakeImage;
 
-/** The host's part of moves: as the source, and as the target. */
+/** Implements the host's side of the migration protocol, as source and as target. */
 final class GuestMigrations {
   private final HostTransition handling;
   private final GuestTable table;
@@ -24,7 +24,7 @@ final class GuestMigrations {
     this.table = handling.table;
   }
 
-  // The source.
+  // Source side.
 
   void out(HostInput.MoveOut out) {
     Guest guest = table.newest(out.id());
@@ -49,14 +49,17 @@ final class GuestMigrations {
     table.put(draft.done());
     handling.changed();
     if (isToBeSaved(guest)) {
-      // The offer follows with what it packs, or without it when offers are repeated.
+      // The offer is sent after the checkpoint, or without one when the wait times out.
       handling.add(new HostEffect.SaveBody(guest.id(), guest.incarnation()));
     } else {
       sendOffer(draft.done());
     }
   }
 
-  /** Whether what it has packed last says too little of the image that it will have. */
+  /**
+   * True if a live migration needs a fresh checkpoint for pre-copy, because the last one is missing
+   * or too old.
+   */
   private boolean isToBeSaved(Guest guest) {
     Image last = guest.lastImage();
     long age =
@@ -65,8 +68,8 @@ final class GuestMigrations {
   }
 
   /**
-   * For how long its offer waits for what it packs: a command does so at any moment, but may have
-   * much to write; a Java program first has to end its step.
+   * Returns how long the offer waits for the pre-copy checkpoint. A command can be dumped at any
+   * time but may be large, while a Java program must first finish its current step.
    */
   private long packingMillis(Guest guest) {
     if (!isToBeSaved(guest)) {
@@ -77,14 +80,14 @@ final class GuestMigrations {
         : table.settings.reportMillis();
   }
 
-  /** It was asked for room elsewhere, and has packed itself meanwhile. */
+  /** Sends the offer if it was waiting for this checkpoint. */
   void saved(Guest guest) {
     if (guest.phase() == Guest.Phase.OFFERING) {
       sendOffer(guest);
     }
   }
 
-  /** It could not pack itself now: nothing is to be waited for. */
+  /** Sends the offer at once, because the pre-copy checkpoint has failed. */
   void notSaved(Guest guest) {
     if (isToBeSaved(guest)) {
       GuestBuilder draft = GuestBuilder.of(guest);
@@ -116,7 +119,10 @@ final class GuestMigrations {
         new TakeImage(guest.id(), guest.incarnation(), guest.move().number(), image, null));
   }
 
-  /** The target may take the image while it is made durable here; asked again after that. */
+  /**
+   * Lets the target start fetching the image while it is being synced here. The request is repeated
+   * after the sync.
+   */
   void packing(HostInput.BodyPacked e) {
     Guest guest = table.guest(e.id(), e.incarnation());
     if (guest != null && guest.phase() == Guest.Phase.PAUSING && guest.move() != null) {
@@ -124,10 +130,10 @@ final class GuestMigrations {
     }
   }
 
-  /** No answer has come: the message or the answer may be lost. */
+  /** Resends an unanswered request, because the request or its reply may have been lost. */
   void repeat(Guest guest) {
     if (guest.phase() == Guest.Phase.OFFERING) {
-      // Not sooner: what it packs may be about to come.
+      // Keep waiting while the pre-copy checkpoint may still arrive.
       boolean waits =
           handling.now.bootMillis() < guest.move().until() - table.settings.offerMillis();
       if (!waits || !isToBeSaved(guest)) {
@@ -188,7 +194,7 @@ final class GuestMigrations {
     }
     GuestBuilder draft = GuestBuilder.of(guest);
     draft.phase = Guest.Phase.ASKING;
-    // From here on no time-out decides.
+    // From here on, only the home can end the migration. No timeout applies.
     long until =
         table.rules.sourceWaits()
             ? Long.MAX_VALUE
@@ -200,7 +206,7 @@ final class GuestMigrations {
     }
   }
 
-  /** The body of a moving guest stands still and is packed. */
+  /** Asks the target to fetch the image of a guest that is now paused and checkpointed. */
   void packed(Guest guest, long epochMillis) {
     GuestBuilder draft = GuestBuilder.of(guest);
     draft.phase = Guest.Phase.PACKED;
@@ -222,7 +228,10 @@ final class GuestMigrations {
     }
   }
 
-  /** Only before the commit was asked for. */
+  /**
+   * Aborts a migration in the offer or transfer phase. Has no effect once the commit has been
+   * requested.
+   */
   void giveUp(Guest guest, String why) {
     if (guest.phase() == Guest.Phase.OFFERING) {
       handling.moveOff(guest, why);
@@ -240,7 +249,7 @@ final class GuestMigrations {
         && guest.move().node().equals(node);
   }
 
-  // The target.
+  // Target side.
 
   void offer(HostInput.OfferIn in) {
     Offer offer = in.offer();

@@ -18,11 +18,17 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The state of a host: guests, room kept for others, contacts with homes, and what is free. */
+/**
+ * The mutable state of a host: its guests, incoming migrations, connections to homes and free
+ * capacity.
+ */
 final class GuestTable {
   private static final int SIGNALS_KEPT = 1_000;
 
-  /** Ticks come about as often as reports: without one for so many, the daemon stood still. */
+  /**
+   * Ticks arrive about once per report interval. A gap of this many intervals means that the daemon
+   * was stalled.
+   */
   private static final int STILL_REPORTS = 5;
 
   final HostId self;
@@ -31,28 +37,28 @@ final class GuestTable {
   Capacity capacity = new Capacity(Resources.NONE, 0);
   HostInput.Mode mode = HostInput.Mode.BLOCKED;
 
-  /** Whether the owner of this machine needs all of it. */
+  /** True while the machine's owner is active, which suspends the guests of other homes. */
   boolean ownerNeeds;
 
-  /** For what room is kept, or null. */
+  /** The job for which capacity is reserved, or null. */
   RoomWish kept;
 
-  /** What was accepted ahead of room. */
+  /** Guests that were accepted before a slot was free. */
   final PrefetchQueue ahead;
 
-  /** The oldest session whose guests may be here. */
+  /** The oldest session whose guests may still be on this host. */
   long continues;
 
-  /** Another daemon takes over soon. */
+  /** True while this daemon is handing over to its successor. */
   boolean handsOver;
 
-  /** When the last input was handled, boot-time milliseconds. */
+  /** When the last input was handled, in boot-time milliseconds. */
   long handledAtMillis = Long.MIN_VALUE;
 
-  /** Since when this daemon has not stood still, boot-time milliseconds. */
+  /** When this daemon started or last recovered from a stall, in boot-time milliseconds. */
   long awakeSinceMillis = Long.MAX_VALUE;
 
-  /** When unanswered messages of moves were last repeated, boot-time milliseconds. */
+  /** When unanswered migration messages were last resent, in boot-time milliseconds. */
   long repeatedAtMillis;
 
   private final TreeMap<ProcessId, NavigableMap<Integer, Guest>> guests = new TreeMap<>();
@@ -63,17 +69,17 @@ final class GuestTable {
   private Resources reserved = Resources.NONE;
   private int slotsTaken;
 
-  /** Whether anybody is let in. */
+  /** True if the host accepts at least its own node's tasks. */
   boolean open() {
     return mode.admitsOwn();
   }
 
-  /** Whether what has that home is let in. */
+  /** True if the host accepts tasks from this home. */
   boolean admits(NodeName home) {
     return open() && (mode == HostInput.Mode.OPEN || home.equals(self.node()));
   }
 
-  /** Whether it stands still where it is until the owner of this machine needs that no more. */
+  /** True if the guest must be suspended because the machine's owner is active. */
   boolean rests(Guest guest) {
     return ownerNeeds && !guest.id().home().equals(self.node());
   }
@@ -111,7 +117,7 @@ final class GuestTable {
     return copy;
   }
 
-  /** An input is handled now: after a long silence of all inputs, this daemon stood still. */
+  /** Records the time of an input. A long gap since the previous input counts as a stall. */
   void awakeAt(long bootMillis) {
     boolean first = awakeSinceMillis == Long.MAX_VALUE;
     if (first || bootMillis - handledAtMillis > STILL_REPORTS * settings.reportMillis()) {
@@ -125,19 +131,19 @@ final class GuestTable {
     return byIncarnation == null ? null : byIncarnation.get(incarnation);
   }
 
-  /** Every incarnation of the process here, the oldest first. */
+  /** Returns the task's attempts on this host, oldest first. */
   Collection<Guest> guests(ProcessId id) {
     NavigableMap<Integer, Guest> byIncarnation = guests.get(id);
     return byIncarnation == null ? List.of() : byIncarnation.values();
   }
 
-  /** The newest incarnation of the process here, or null. */
+  /** Returns the task's latest attempt on this host, or null. */
   Guest newest(ProcessId id) {
     NavigableMap<Integer, Guest> byIncarnation = guests.get(id);
     return byIncarnation == null ? null : byIncarnation.lastEntry().getValue();
   }
 
-  /** Devices for whoever wants so much; null when they are not free. */
+  /** Selects devices for a request. Returns null if too few are free. */
   Map<String, List<String>> freeDevices(Resources wanted) {
     return capacity.devices().isEmpty()
         ? Map.of()
@@ -219,7 +225,7 @@ final class GuestTable {
     return slotsTaken < capacity.slots() && spec.resources().fits(free());
   }
 
-  /** Whether it fits without that the job for which room is kept starts later. */
+  /** True if the task fits without delaying the job for which capacity is reserved. */
   boolean sparesKept(JobSpec spec, long epochMillis) {
     if (kept == null) {
       return true;
@@ -236,7 +242,10 @@ final class GuestTable {
     return BackfillReservation.offer(kept, free(), freeSlots(), running).leaves(spec);
   }
 
-  /** Why this host can never run it, or null: it runs nothing, or lacks what is asked by name. */
+  /**
+   * Returns why this host can never run the job (no slots, or a missing named resource), or null if
+   * it can.
+   */
   String unable(JobSpec spec) {
     if (capacity.slots() == 0) {
       return self.node() + " does not run tasks";
@@ -265,7 +274,10 @@ final class GuestTable {
     return accepted;
   }
 
-  /** Whether this wish was not seen before; a bounded number is remembered. */
+  /**
+   * Records the ID of a signal or checkpoint request. Returns false if it is among the recently
+   * seen IDs.
+   */
   boolean isNewSignal(String request) {
     boolean isNew = signals.add(request);
     if (signals.size() > SIGNALS_KEPT) {

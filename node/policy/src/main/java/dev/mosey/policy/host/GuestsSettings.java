@@ -3,23 +3,25 @@ package dev.mosey.policy.host;
 import dev.mosey.protocol.job.Image;
 
 /**
- * The bounds and times of a host.
+ * The limits and timeouts of a host.
  *
- * @param offerMillis a target that has not answered an offer by then is given up
- * @param takeMillis a target that has not taken a small image by then is given up
- * @param reservationMillis how long room is kept for a guest that was accepted and has not come
- * @param reportMillis a report goes to each home concerned at least so often
- * @param lingerMillis how long reports go on to a home after its last guest has gone, so that the
- *     next one starts without a round trip
- * @param checkpointMillis so long before its lease ends a guest that can is checkpointed
- * @param sendsRemembered how many reports' sending times are kept for each home
- * @param reportGuestsMax guests in one report at most; those that have ended come last
- * @param aheadMillis so much work may be accepted beyond the slots, measured by how long guests ran
- *     here of late; 0 = none
- * @param aheadMax how many guests that is at most
- * @param aheadPatienceMillis what was accepted ahead and has no room by then goes back to its home
- * @param baseAgeMillis a live process whose newest image is older is packed while it runs, before
- *     it moves; {@link Long#MAX_VALUE} = never
+ * @param offerMillis how long to wait for a migration target to answer an offer
+ * @param takeMillis how long to wait for the target to fetch a small image
+ * @param reservationMillis how long capacity stays reserved for an accepted guest that has not
+ *     arrived
+ * @param reportMillis the maximum interval between reports to a home
+ * @param lingerMillis how long to keep reporting to a home after its last guest has left, so that
+ *     the next guest starts without a round trip
+ * @param checkpointMillis how long before lease expiry a guest is checkpointed, if it supports that
+ * @param sendsRemembered the number of report send times retained per home
+ * @param reportGuestsMax the maximum number of guests per report; finished guests are omitted first
+ * @param aheadMillis how much work to prefetch per slot, estimated from recent run times; 0
+ *     disables prefetching
+ * @param aheadMax the maximum number of prefetched guests
+ * @param aheadPatienceMillis how long a prefetched guest waits for a slot before it returns to its
+ *     home
+ * @param baseAgeMillis a live migration first takes a pre-copy checkpoint if the latest image is
+ *     older than this; {@link Long#MAX_VALUE} disables that checkpoint
  */
 public record GuestsSettings(
     long offerMillis,
@@ -34,20 +36,20 @@ public record GuestsSettings(
     int aheadMax,
     long aheadPatienceMillis,
     long baseAgeMillis) {
-  /** What {@code reference.conf} has as well. */
+  /** The defaults, which match {@code reference.conf}. */
   public static final GuestsSettings USUAL =
       new GuestsSettings(
           8_000, 60_000, 90_000, 1_000, 60_000, 2_000, 256, 250, 150, 64, 500, 10_000);
 
-  /** Bytes that a slow way carries in a millisecond: a large image is given the time for it. */
+  /** The assumed throughput of a slow link, used to extend timeouts for large images. */
   private static final long BYTES_PER_MILLI = 1_000;
 
-  /** When a target that has not taken this image is given up, from its packing on. */
+  /** Returns how long after the checkpoint the target may take to fetch this image. */
   long takeMillis(Image image) {
     return takeMillis + carryMillis(image);
   }
 
-  /** How long room is kept for what comes with this image, from when its target hears of it. */
+  /** Returns how long the target reserves capacity after it is asked to fetch this image. */
   long reservationMillis(Image image) {
     return reservationMillis + carryMillis(image);
   }

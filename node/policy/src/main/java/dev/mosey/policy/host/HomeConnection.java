@@ -5,7 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a host keeps of its exchange with one home: whose books, which orders, when what was sent.
+ * A host's protocol state for one home: the ID of the home's job records, the sequence numbers and
+ * the send times of recent reports.
  */
 final class HomeConnection {
   private BooksId books;
@@ -47,7 +48,7 @@ final class HomeConnection {
     return sends;
   }
 
-  /** Whether orders of these books with this number are to be obeyed: newer than all before. */
+  /** True if these orders are newer than all orders accepted so far. */
   boolean mayObey(BooksId from, long seq) {
     if (books == null) {
       return true;
@@ -59,7 +60,7 @@ final class HomeConnection {
     return !sameOpening || seq > ordersSeq;
   }
 
-  /** Notes orders that are obeyed; true when these books were not known. */
+  /** Records accepted orders. Returns true if their epoch or store is new to this host. */
   boolean obey(BooksId from, long seq) {
     boolean unknown =
         books == null || books.epoch() != from.epoch() || !books.storeId().equals(from.storeId());
@@ -69,21 +70,21 @@ final class HomeConnection {
   }
 
   /**
-   * Lets the next books of this name be obeyed, whichever they are; those are then the only ones
-   * again. What is known of reports stays: the same home may come back, and would take others for
-   * old.
+   * Unbinds the host from the home's job records, so that it binds to whichever records send the
+   * next orders. The report sequence is preserved, because the same home may return and would
+   * ignore lower numbers as stale.
    */
   BooksId forget() {
     books = books.forgotten();
     return books;
   }
 
-  /** When the report of this number was sent, boot-time milliseconds, or -1. */
+  /** Returns when a report was sent, in boot-time milliseconds, or -1 if unknown. */
   long sentAt(long seq) {
     return sends.getOrDefault(seq, -1L);
   }
 
-  /** Notes that a report goes out now; returns its number. */
+  /** Records that a report is being sent, and returns its sequence number. */
   long send(long bootMillis, int remembered) {
     reportSeq++;
     sends.put(reportSeq, bootMillis);
@@ -99,7 +100,9 @@ final class HomeConnection {
     lastGuestAt = bootMillis;
   }
 
-  /** Whether the regular report is due. A new session presents itself once in any case. */
+  /**
+   * True if a periodic report is due. A new session always sends one report, even without guests.
+   */
   boolean isDue(boolean guests, long bootMillis, GuestsSettings settings) {
     if (!reported) {
       return true;

@@ -11,22 +11,25 @@ import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.Map;
 
-/** What a host does because of an input, in the order given. */
+/**
+ * An action that a host performs in response to an input. Effects must be executed in order. "Body"
+ * in a name means the workload.
+ */
 public sealed interface HostEffect {
-  /** Send to another node, or to the home on this one. */
+  /** Sends a message to another node or to the local home. */
   record Send(NodeName to, WireMessage message) implements HostEffect {}
 
-  /** Send {@link HostInput.ReportDue} soon; several wishes become one. */
+  /** Schedules a {@link HostInput.ReportDue}. Multiple requests are coalesced. */
   record ReportSoon(NodeName home) implements HostEffect {}
 
   /**
-   * Start the body, under a keeper that ends it at the deadline whatever becomes of this daemon.
+   * Starts the workload under a keeper, which kills it at the deadline even if this daemon fails.
    *
-   * @param image from where to go on, here in this node's store; null from the beginning
+   * @param image the locally stored image to resume from, or null to start from the beginning
    * @param entry the task's line of {@code --each-line}, or null
-   * @param deadlineBootMillis end of its lease on this machine's boot-time clock; {@link
-   *     Long#MAX_VALUE} = none
-   * @param devices what it has for itself, by resource
+   * @param deadlineBootMillis the lease expiry on this machine's boot-time clock, or {@link
+   *     Long#MAX_VALUE} for none
+   * @param devices the assigned device IDs, by resource
    */
   record StartBody(
       ProcessId id,
@@ -37,7 +40,7 @@ public sealed interface HostEffect {
       long deadlineBootMillis,
       Map<String, List<String>> devices)
       implements HostEffect {
-    /** As it was or is to be for this guest. */
+    /** Returns the start effect for a guest. */
     public static StartBody of(Guest guest) {
       return new StartBody(
           guest.id(),
@@ -50,63 +53,76 @@ public sealed interface HostEffect {
     }
   }
 
-  /** Bring it to a safe point and let it stand still there; answered by {@code BodyPaused}. */
+  /** Pauses the workload at a safe point. The result is {@link HostInput.BodyPaused}. */
   record PauseBody(ProcessId id, int incarnation) implements HostEffect {}
 
-  /** Let it pack itself while it runs on; {@code BodyCheckpointed} may follow. */
+  /**
+   * Checkpoints the workload and lets it keep running. {@link HostInput.BodyCheckpointed} may
+   * follow.
+   */
   record SaveBody(ProcessId id, int incarnation) implements HostEffect {}
 
   /**
-   * Let it stand still where it is, or no longer. It can be paused, saved and stopped all the same,
-   * and stands still again after a pause that led nowhere.
+   * Suspends the workload in place, or lifts the suspension. A suspended workload can still be
+   * paused, checkpointed and stopped, and is suspended again if it is resumed from a pause.
    */
   record RestBody(ProcessId id, int incarnation, boolean rests) implements HostEffect {}
 
-  /** It goes on from where it stands. */
+  /** Resumes a paused workload. */
   record ResumeBody(ProcessId id, int incarnation) implements HostEffect {}
 
-  /** End it: SIGTERM, and SIGKILL after the grace. Also when it stands still. */
+  /**
+   * Sends SIGTERM to the workload, and SIGKILL after the grace period. Also works while it is
+   * paused.
+   */
   record StopBody(ProcessId id, int incarnation, long graceMillis, Reason why)
       implements HostEffect {}
 
-  /** End it at once; what it still says is of no use. */
+  /** Kills the workload immediately. Its remaining output is not needed. */
   record KillBody(ProcessId id, int incarnation, Reason why) implements HostEffect {}
 
-  /** The keeper is to end the body at this moment of the boot-time clock, not before. */
+  /** Sets the boot-time deadline at which the keeper kills the workload. */
   record SetLease(ProcessId id, int incarnation, long deadlineBootMillis) implements HostEffect {}
 
-  /** Deliver a signal to the body. */
+  /** Sends a signal to the workload. */
   record SignalBody(ProcessId id, int incarnation, int signal) implements HostEffect {}
 
   /**
-   * Bring an image into this node's store, check and sync it; answered by {@code ImageFetched} or
-   * {@code ImageFetchFailed} with the same process and incarnation.
+   * Fetches an image into this node's store, then verifies and syncs it. The result is {@code
+   * ImageFetched} or {@code ImageFetchFailed} for the same task and attempt.
    *
-   * @param from the node that has it
-   * @param inline the bytes themselves when they came along, else null
+   * @param from the node that has the image
+   * @param inline the image bytes if they came with the request, otherwise null
    */
   record FetchImage(ProcessId id, int incarnation, Image image, NodeName from, byte[] inline)
       implements HostEffect {}
 
   /**
-   * Remember over a restart of this daemon: an end or an image that the home has not recorded yet.
+   * Persists an exit or image that the home has not recorded yet, so that it survives a daemon
+   * restart.
    */
   record SpoolPut(Guest guest) implements HostEffect {}
 
-  /** The home has recorded it: forget it, with its image and what is left of its output. */
+  /**
+   * Deletes a spooled guest, with its image and remaining output, after the home has recorded it.
+   */
   record SpoolDrop(ProcessId id, int incarnation) implements HostEffect {}
 
-  /** Remember durably that these books are obeyed here, before anything of theirs is started. */
+  /**
+   * Persists the ID of the job records whose orders this host accepts, before any of their tasks
+   * start.
+   */
   record RememberBooks(BooksId books) implements HostEffect {}
 
   /**
-   * A move that {@code MoveOut} asked for has ended.
+   * Reports the outcome of a migration requested by {@code MoveOut}.
    *
-   * @param target null when it never answered
-   * @param failed null when the home has journalled it as moved, else why not in one line
-   * @param pauseMillis how long the process stood still here until the home's word
-   * @param imageBytes size of the image with which it goes on there; 0 when it begins again
-   * @param isCheckpointFailure whether it failed at the source, through no fault of the target
+   * @param target the target, or null if it never replied
+   * @param failed a one-line error, or null if the home committed the migration
+   * @param pauseMillis how long the task was paused here until the home's decision
+   * @param imageBytes the image size, or 0 if the task restarts on the target
+   * @param isCheckpointFailure true if the migration failed at the source, so the target is not at
+   *     fault
    */
   record MoveOver(
       ProcessId id,
@@ -117,6 +133,6 @@ public sealed interface HostEffect {
       boolean isCheckpointFailure)
       implements HostEffect {}
 
-  /** What is here has changed: tell scheduler and load monitor. */
+  /** Notifies the scheduler and the load monitor that the guests have changed. */
   record GuestsChanged() implements HostEffect {}
 }

@@ -17,72 +17,72 @@ import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.TakeImage;
 import java.util.Locale;
 
-/** What a host's {@link HostMachine} are told. A body is named by process and incarnation. */
+/** An input to a {@link HostMachine}. Workloads are identified by task and attempt number. */
 public sealed interface HostInput {
   /** Orders from a home. */
   record OrdersIn(Orders orders) implements HostInput {}
 
   /**
-   * A source asks for room.
+   * A migration source asks this host to reserve capacity.
    *
-   * @param source who asks
-   * @param unable why this host can't run it at all (kind, directory, command), as the caller
-   *     checked; null when it can
+   * @param source the requesting node
+   * @param unable why this host cannot run the task (job kind, directory or command), as checked by
+   *     the caller; null if it can
    */
   record OfferIn(NodeName source, Offer offer, String unable) implements HostInput {}
 
-  /** A target's answer to an offer of ours. */
+  /** A migration target has replied to this host's offer. */
   record OfferAnswerIn(OfferAnswer answer) implements HostInput {}
 
-  /** A source has packed: the image is to be taken. */
+  /** A migration source has checkpointed the task and asks this host to fetch the image. */
   record TakeImageIn(NodeName source, TakeImage take) implements HostInput {}
 
-  /** A target has taken an image of ours, or has not. */
+  /** A migration target reports whether it has fetched this host's image. */
   record ImageTakenIn(ImageTaken taken) implements HostInput {}
 
-  /** A source gives up. */
+  /** A migration source has withdrawn its offer. */
   record OfferWithdrawnIn(OfferWithdrawn withdrawn) implements HostInput {}
 
-  /** The body runs. */
+  /** The workload has started. */
   record BodyStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}
 
-  /** The body could not be started; nothing of it runs. */
+  /** The workload failed to start and left no processes behind. */
   record BodyFailedToStart(ProcessId id, int incarnation, RefusalCode code, String why)
       implements HostInput {}
 
   /**
-   * The body stands still at a safe point and does nothing until resumed.
+   * The workload is paused at a safe point until resumed.
    *
-   * @param image what was packed and synced here; null when it would begin again
-   * @param ends how much output it has produced
+   * @param image the checkpoint, synced locally; null if the task would have to restart
+   * @param ends the output offsets at the pause
    */
   record BodyPaused(ProcessId id, int incarnation, Image image, OutputEnds ends, long epochMillis)
       implements HostInput {}
 
   /**
-   * The body stands still and is packed, but not all that {@link BodyPaused} promises holds yet:
-   * that or {@link BodyPauseFailed} follows. Told of large images only, and need not be told.
+   * The workload is paused and its image is written, but not yet durable. {@link BodyPaused} or
+   * {@link BodyPauseFailed} follows. This input is optional, and is sent only for large images.
    *
-   * @param image can be read here, and may not outlive a crash
+   * @param image readable on this node, but may not survive a crash
    */
   record BodyPacked(ProcessId id, int incarnation, Image image) implements HostInput {}
 
-  /** The body can't be paused now; it runs on. */
+  /** The workload could not be paused and is still running. */
   record BodyPauseFailed(ProcessId id, int incarnation, String why) implements HostInput {}
 
-  /** A checkpoint could not be taken, and the body runs on. */
+  /** A checkpoint failed, and the workload is still running. */
   record CheckpointFailed(ProcessId id, int incarnation, String why) implements HostInput {}
 
-  /** The body has committed a checkpoint and runs on; the image is synced here. */
+  /** The workload has committed a checkpoint and is still running. The image is synced locally. */
   record BodyCheckpointed(ProcessId id, int incarnation, Image image) implements HostInput {}
 
   /**
-   * The body and all that it started are gone, by themselves or because the keeper ended them.
-   * Every started body ends with exactly one of these, also after a kill of ours.
+   * The workload and all its child processes have exited. Sent exactly once per started workload,
+   * even if the host or the keeper killed it.
    *
-   * @param outputTaken whether the home already has all of its output; else {@link OutputTakenAll}
+   * @param outputTaken true if the home already has all output; otherwise {@link OutputTakenAll}
    *     follows
-   * @param files what it has left behind for its home, packed and synced here, or null
+   * @param files the archive of result files, synced locally, or null
    */
   record BodyEnded(
       ProcessId id,
@@ -93,7 +93,7 @@ public sealed interface HostInput {
       boolean outputTaken,
       Image files)
       implements HostInput {
-    /** It has left no files. */
+    /** Creates an exit without result files. */
     public BodyEnded(
         ProcessId id,
         int incarnation,
@@ -106,21 +106,21 @@ public sealed interface HostInput {
   }
 
   /**
-   * The body is gone by no doing of its own and not for the lapse of its lease: its keeper died. It
-   * stands in the place of {@link BodyEnded}; the guest leaves with its last checkpoint.
+   * The workload was lost, for example because its keeper died. Sent instead of {@link BodyEnded}.
+   * The guest leaves the host with its last checkpoint.
    *
-   * @param ends how much output it has produced
+   * @param ends the final output offsets
    */
   record BodyLost(ProcessId id, int incarnation, Reason why, OutputEnds ends)
       implements HostInput {}
 
-  /** The home has acknowledged all output of a body that has ended. */
+  /** The home has acknowledged all output of a workload that has exited. */
   record OutputTakenAll(ProcessId id, int incarnation) implements HostInput {}
 
   /**
-   * What the body uses, for reports and views.
+   * A sample of the workload's resource usage, for reports and views.
    *
-   * @param wroteAtMillis when its output last grew, epoch milliseconds; 0 = it has not
+   * @param wroteAtMillis when the workload last produced output, in epoch milliseconds, or 0
    */
   record Measured(
       ProcessId id,
@@ -132,99 +132,110 @@ public sealed interface HostInput {
       implements HostInput {}
 
   /**
-   * An image asked for by {@link HostEffect.FetchImage} is here, checked and synced.
+   * An image requested by {@link HostEffect.FetchImage} has been fetched, verified and synced.
    *
-   * @param image as it is here now: {@code at} is this node
+   * @param image the local copy, whose {@code at} is this node
    */
   record ImageFetched(ProcessId id, int incarnation, Image image) implements HostInput {}
 
-  /** An image asked for could not be had. */
+  /** A requested image could not be fetched. */
   record ImageFetchFailed(ProcessId id, int incarnation, RefusalCode code, String why)
       implements HostInput {}
 
   /**
-   * Give the process away; the outcome is told by {@link HostEffect.MoveOver}.
+   * Requests a migration to another node. {@link HostEffect.MoveOver} reports the outcome.
    *
-   * @param reason one word of the move ledger
+   * @param reason the reason code used in the move ledger
    */
   record MoveOut(ProcessId id, NodeName target, String reason, double predictedGainSeconds)
       implements HostInput {}
 
   /**
-   * Pack it and let it leave to the queue, because of what this host is like; nothing is done when
-   * it can't be packed now.
+   * Checkpoints a guest and returns it to its home's queue, on the host's initiative. Ignored if
+   * the guest cannot be checkpointed now.
    */
   record Freeze(ProcessId id, FrozenBy by) implements HostInput {}
 
-  /** Whether guests are let in, and how much room there is. */
+  /** Sets the host's capacity and admission mode. */
   record CapacityChanged(Capacity capacity, Mode mode) implements HostInput {}
 
   /**
-   * For what this host keeps room from now on: what only the balancer of another host wants to come
-   * leaves that alone.
+   * Sets the job for which this host reserves capacity. Incoming load-balancing migrations must not
+   * delay that job.
    *
-   * @param wish null for nothing
+   * @param wish the reservation request, or null for none
    */
   record RoomKept(RoomWish wish) implements HostInput {}
 
-  /**
-   * The operator's word that this home is gone for good: other books may take its name from now on.
-   */
+  /** The operator has declared a home permanently lost, so new job records may use its name. */
   record HomeForgotten(NodeName home) implements HostInput {}
 
-  /** A node is unreachable or gone: moves to it that have not asked for the commit are given up. */
+  /**
+   * A node is unreachable or has left. Migrations to it are aborted unless their commit has been
+   * requested.
+   */
   record NodeAway(NodeName node) implements HostInput {}
 
-  /** The report that {@link HostEffect.ReportSoon} announced is due, or a node is to hear of us. */
+  /**
+   * Sends a report to a home, either after {@link HostEffect.ReportSoon} or to announce this host.
+   */
   record ReportDue(NodeName home) implements HostInput {}
 
   /**
-   * This daemon ends: what can is paused and packed, all else is ended; each guest leaves.
+   * Evicts all guests because the daemon is shutting down. Guests are checkpointed if possible, and
+   * terminated otherwise.
    *
-   * @param why one line
+   * @param why the reason reported to the homes
    */
   record LeaveAll(Reason why) implements HostInput {}
 
   /**
-   * This daemon ends and another takes its place at once: commands run on for it, all else leaves.
-   * Over when {@link HostMachine#isReadyToHandOver}; what is not by then should {@link LeaveAll}.
+   * Prepares a handover to a new daemon. Command workloads keep running, and all other guests are
+   * evicted. If {@link HostMachine#isReadyToHandOver} does not become true in time, the caller
+   * should send {@link LeaveAll}.
    *
-   * @param why one line
+   * @param why the reason reported for evicted guests
    */
   record HandOver(Reason why) implements HostInput {}
 
-  /** Time has passed; at least four times in the shortest lease, and about once a second. */
+  /**
+   * The periodic timer. Sent about once per second, and at least four times within the shortest
+   * lease.
+   */
   record Tick() implements HostInput {}
 
   /**
-   * The owner of this machine needs it, or does no longer: until then what is at home elsewhere
-   * stands still here.
+   * The machine's owner has become active or inactive. Guests of other homes are suspended while
+   * the owner is active.
    */
   record OwnerNeeds(boolean all) implements HostInput {}
 
-  /** Whether a host lets guests in. */
+  /** Determines which tasks a host accepts. */
   enum Mode {
-    /** It does. */
+    /** Accepts tasks from all homes. */
     OPEN,
-    /** It lets none in. */
+    /** Accepts no tasks. */
     BLOCKED,
-    /** It lets none in and gives away what it has. */
+    /** Accepts no tasks, and migrates its guests away. */
     DRAINING,
-    /** It lets in what is at home there, and nothing else. */
+    /** Accepts only this node's own tasks. */
     ISOLATED,
-    /** The same, because of its owner. */
+    /** Accepts only this node's own tasks, because the owner is at the keyboard. */
     IN_USE,
-    /** The same, because of the time. */
+    /** Accepts only this node's own tasks, because it is outside the guest hours. */
     OFF_HOURS,
-    /** The same, because of its owner's programs. */
+    /** Accepts only this node's own tasks, because the owner's programs are using the CPU. */
     BUSY;
 
-    /** Whether it lets in at least what is at home there. */
+    /** True if the host accepts at least its own node's tasks. */
     public boolean admitsOwn() {
       return this != BLOCKED && this != DRAINING;
     }
 
-    /** Why a node lets no guests in that says this word; null when the word says all. */
+    /**
+     * Explains why a node in the named mode accepts no guests. Returns null if the name is
+     * self-explanatory.
+     */
     public static String why(String word) {
       return switch (word == null ? "" : word) {
         case "in-use" -> "the owner is at the keyboard";
@@ -234,7 +245,10 @@ public sealed interface HostInput {
       };
     }
 
-    /** As users, other nodes and the file of the node's switches have it. */
+    /**
+     * Returns the name that is shown to users, sent to other nodes and stored in the node mode
+     * file.
+     */
     public String word() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

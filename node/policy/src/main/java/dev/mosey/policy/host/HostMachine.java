@@ -14,34 +14,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A host's guests: takes one input at a time and says what to do. What it holds is volatile, but
- * for what the spool and the remembered books give back at the start. It begins blocked and without
- * room, until {@code CapacityChanged}.
+ * The state machine of a host. Handles one input at a time and returns the effects to execute. Only
+ * spooled guests and the IDs of the homes' job records survive a restart. The host starts blocked
+ * and without capacity until it receives {@code CapacityChanged}.
  *
- * <p>A guest runs only under a lease, or without end for a home on the same node. What is durable
- * after each step of a move, and where a restart goes on:
+ * <p>A guest runs only under a lease, which may be unbounded if its home is on the same node. The
+ * durable state in each phase of a migration is:
  *
  * <ol>
- *   <li>OFFERING, PAUSING, PACKED: nothing. If the source dies, the process is lost with it and
- *       goes on from its last checkpoint; if the target dies, the source resumes.
- *   <li>ASKING: nothing here; the home decides. If the source dies, the home may still journal the
- *       move: the target has the image.
- *   <li>LEFT: the image is in the spool, until the home says that it is of no use any more.
+ *   <li>OFFERING, PAUSING, PACKED: none. If the source dies, the task resumes from its last
+ *       checkpoint. If the target dies, the source resumes the task.
+ *   <li>ASKING: none on the source. If the source dies, the home may still commit the migration,
+ *       because the target has the image.
+ *   <li>LEFT: the image stays in the spool until the home drops it.
  * </ol>
  *
- * <p>Not safe for threads.
+ * <p>Not thread-safe.
  */
 public final class HostMachine {
   private final GuestTable table;
 
   /**
-   * A host in a new session.
+   * Creates a host for a new session.
    *
-   * @param self this node in its new session; everything of earlier sessions has been ended
-   * @param settings bounds and times
-   * @param rules {@link SafetyRules#SAFE}
-   * @param spooled what {@code SpoolPut} remembered and {@code SpoolDrop} did not forget
-   * @param books what {@code RememberBooks} remembered, the newest of each home
+   * @param self this node and its new session; all workloads of earlier sessions must have been
+   *     terminated
+   * @param settings the limits and timeouts
+   * @param rules {@link SafetyRules#SAFE}, except in tests
+   * @param spooled the guests stored by {@code SpoolPut} and not yet deleted by {@code SpoolDrop}
+   * @param books the latest ID that {@code RememberBooks} stored for each home
    */
   public HostMachine(
       HostId self,
@@ -60,9 +61,9 @@ public final class HostMachine {
   }
 
   /**
-   * The same, after a daemon that has handed its guests over.
+   * Creates a host that takes over the running guests of the previous daemon.
    *
-   * @param carried what it had
+   * @param carried the state that the previous daemon handed over
    */
   public HostMachine(
       HostId self,
@@ -83,12 +84,12 @@ public final class HostMachine {
     this.table = table;
   }
 
-  /** An independent copy. */
+  /** Returns a deep copy. */
   public HostMachine copy() {
     return new HostMachine(table.copy());
   }
 
-  /** Takes an input and says what to do because of it, in order. */
+  /** Handles an input, and returns the effects to execute in order. */
   public List<HostEffect> handle(HostInput input, ClockReading now) {
     table.awakeAt(now.bootMillis());
     HostTransition handling = new HostTransition(table, now);
@@ -135,10 +136,10 @@ public final class HostMachine {
   }
 
   /**
-   * What one daemon hands to the next.
+   * The guests that a daemon hands over to its successor.
    *
-   * @param since the oldest session of which a guest may be among them
-   * @param guests whose bodies run on, or were asked to end
+   * @param since the oldest session to which any of the guests may belong
+   * @param guests the guests whose workloads are running, suspended or stopping
    */
   public record Carried(long since, List<Guest> guests) {
     /** Copies the list. */
@@ -147,14 +148,14 @@ public final class HostMachine {
     }
   }
 
-  /** Whether another daemon is to take over. */
+  /** True if a handover to another daemon has been requested. */
   public boolean handsOver() {
     return table.handsOver;
   }
 
   /**
-   * Whether nothing but what can be handed over has a body here, after {@code HandOver}, and no
-   * home is still asked for a commit.
+   * True if a handover has been requested, all remaining workloads can be handed over, and no
+   * migration awaits its commit.
    */
   public boolean isReadyToHandOver() {
     return table.handsOver
@@ -165,69 +166,71 @@ public final class HostMachine {
                         || !guest.bodyThere() && guest.phase() != Guest.Phase.ASKING);
   }
 
-  /** What the next daemon is to have; only when {@link #isReadyToHandOver}. */
+  /** Returns the state for the next daemon. Valid only if {@link #isReadyToHandOver}. */
   public Carried carried() {
     return new Carried(
         table.continues, table.all().stream().filter(ShutdownDrain::isCarried).toList());
   }
 
-  /** The oldest session of this node whose guests may be here: see {@code Report}. */
+  /** Returns the oldest session whose guests may still be on this host; see {@code Report}. */
   public long continues() {
     return table.continues;
   }
 
-  /** This node in its present session. */
+  /** Returns this node and its current session. */
   public HostId self() {
     return table.self;
   }
 
-  /** All guests, by process and incarnation. */
+  /** Returns all guests, ordered by task and attempt. */
   public List<Guest> all() {
     return table.all();
   }
 
-  /** One incarnation of a process, or null when it is not here. */
+  /** Returns one attempt of a task, or null if it is not on this host. */
   public Guest guest(ProcessId id, int incarnation) {
     return table.guest(id, incarnation);
   }
 
-  /** Room reserved for moves to here that have not come yet. */
+  /** Returns the incoming migrations for which capacity is reserved. */
   public List<IncomingMigration> arrivals() {
     return table.arrivals();
   }
 
-  /** Whether room is reserved for a move of this process to here. */
+  /** True if capacity is reserved for an incoming migration of this task. */
   public boolean expects(ProcessId id) {
     return table.arrival(id) != null;
   }
 
-  /** Resources that are not reserved; may be negative after the capacity was lowered. */
+  /** Returns the unallocated resources. Amounts may be negative after the capacity was lowered. */
   public Resources free() {
     return table.free();
   }
 
-  /** How many guests more there is a slot for; 0 unless open. */
+  /** Returns the number of free slots, or 0 if the host accepts no tasks. */
   public int freeSlots() {
     return table.open() ? table.freeSlots() : 0;
   }
 
-  /** Whether guests wait for room, so that no slot is empty. */
+  /** True if prefetched guests are waiting for a slot. */
   public boolean waitsAhead() {
     return !table.ahead.isEmpty();
   }
 
-  /** How many guests more are taken beyond the slots, because those here end within moments. */
+  /** Returns how many more guests the host will prefetch beyond its slots. */
   public int ahead() {
     return table.open() ? table.ahead.free(table.capacity, table.settings) : 0;
   }
 
-  /** How many incarnations of each home were accepted in this session: see {@code Invitation}. */
+  /**
+   * Returns the number of attempts accepted from each home in this session; see {@code Invitation}.
+   */
   public Map<NodeName, Long> acceptedByHome() {
-    // A copy: it goes to other actors.
+    // Copied because the map is passed to other actors.
     return Map.copyOf(table.accepted());
   }
 
-  /** The books that are obeyed, the newest of each home. */
+  /** Returns, for each home, the ID of the job records whose orders this host accepts. */
   public List<BooksId> obeyed() {
     return table.contacts().values().stream()
         .map(HomeConnection::books)
@@ -235,22 +238,25 @@ public final class HostMachine {
         .toList();
   }
 
-  /** What a report to this home would hold now. */
+  /** Returns the entries that a report to this home would contain now. */
   public List<Report.Guest> reported(NodeName home) {
     return table.of(home).stream().map(guest -> HostTransition.reported(table, guest)).toList();
   }
 
-  /** Whether it stands still because the owner of this machine needs that. */
+  /** True if the guest is suspended because the machine's owner is active. */
   public boolean rests(Guest guest) {
     return table.rests(guest);
   }
 
-  /** Number of the newest orders obeyed of this home, 0 = none. */
+  /** Returns the sequence number of the latest orders accepted from this home, or 0. */
   public long ordersSeq(NodeName home) {
     return table.contact(home).ordersSeq();
   }
 
-  /** When which report to this home was sent, boot-time milliseconds by number; the newest ones. */
+  /**
+   * Returns the send times of recent reports to this home by sequence number, in boot-time
+   * milliseconds.
+   */
   public Map<Long, Long> sends(NodeName home) {
     return Collections.unmodifiableMap(table.contact(home).sends());
   }

@@ -8,9 +8,15 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.List;
 import java.util.Map;
 
-/** What the passing of time leads to: leases, attempts and reservations that end, reports due. */
+/**
+ * Handles a host's timer tick: expires leases, migrations and reservations, and triggers periodic
+ * checkpoints and reports.
+ */
 final class HostTimeouts {
-  /** So long after its lease the keeper has ended a body, if it can be ended. Homes wait less. */
+  /**
+   * The time that the keeper is given to kill a workload after its lease expires. Homes use a
+   * shorter margin.
+   */
   private static final long KILL_MILLIS = 1_000;
 
   private final HostTransition handling;
@@ -21,7 +27,7 @@ final class HostTimeouts {
     this.table = handling.table;
   }
 
-  /** Whether so little of the lease is left that a checkpoint is due. */
+  /** True if the lease is so close to expiry that a checkpoint is due. */
   static boolean isEnding(Guest guest, HostTransition handling) {
     long asked = guest.spec().leaseMillis();
     long usual = handling.table.settings.checkpointMillis();
@@ -87,8 +93,8 @@ final class HostTimeouts {
   }
 
   /**
-   * What can't be killed, or whose end was not told, is not waited for beyond its lease: a home
-   * that heard nothing would not do so either.
+   * Stops waiting for a workload that cannot be killed or whose exit was never reported. The home
+   * would also consider it dead once its lease has expired.
    */
   private void giveUpBody(Guest guest) {
     long now = handling.now.bootMillis();
@@ -115,14 +121,18 @@ final class HostTimeouts {
       return;
     }
     if (guest.phase() == Guest.Phase.ASKING) {
-      // Only without the rule that the source waits; with it the attempt has no end but the home's.
+      // Reached only if the explorer has disabled the rule that the source waits for the home's
+      // decision.
       handling.resume(guest);
     } else {
       new GuestMigrations(handling).giveUp(guest, guest.move().node() + " did not answer in time");
     }
   }
 
-  /** A java program's worker takes them by itself, and it need not be started again for it. */
+  /**
+   * True if a periodic checkpoint is due in checkpoint mode. A Java program's worker takes its own
+   * checkpoints without a restart.
+   */
   private boolean isCheckpointDue(Guest guest) {
     long every = guest.spec().checkpointMillis();
     return every > 0

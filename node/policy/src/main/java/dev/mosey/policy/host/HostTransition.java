@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** One input being handled: the table, the time, the effects so far, and the steps all share. */
+/**
+ * The context for handling one host input. Holds the state, the time and the collected effects, and
+ * provides the state changes that all handlers share.
+ */
 final class HostTransition {
   final GuestTable table;
   final ClockReading now;
@@ -56,7 +59,7 @@ final class HostTransition {
     reportSoon.add(home);
   }
 
-  /** Puts the guest; its home is to hear of it. */
+  /** Stores the guest and schedules a report to its home. */
   Guest put(GuestBuilder draft) {
     Guest guest = draft.done();
     table.put(guest);
@@ -65,7 +68,7 @@ final class HostTransition {
     return guest;
   }
 
-  /** Nothing of this incarnation will run here; kept until its home drops it. */
+  /** Marks an attempt as no longer running. The guest is retained until its home drops it. */
   void over(GuestBuilder draft, Guest.Phase phase, Reason why) {
     draft.phase = phase;
     draft.why = why;
@@ -86,8 +89,8 @@ final class HostTransition {
   }
 
   /**
-   * The body is of no use any more: ended, and what is left of the guest waits for its home, which
-   * hears that it has left when the body is gone.
+   * Kills the workload and marks the guest as having left. Reports show that state only once the
+   * workload has exited.
    */
   void leave(Guest guest, Reason why) {
     if (guest.bodyThere()) {
@@ -97,8 +100,8 @@ final class HostTransition {
   }
 
   /**
-   * Starts the body if nothing stands in the way any more. A lease that is about to end does: it
-   * counts from a report of long ago, and would be over before the answer to the next one is here.
+   * Starts the workload if all preconditions hold. A nearly expired lease is not enough, because it
+   * would run out before the reply to the next report arrives.
    */
   void tryStart(Guest guest) {
     boolean another =
@@ -112,7 +115,7 @@ final class HostTransition {
     }
     Map<String, List<String>> devices = table.freeDevices(guest.spec().resources());
     if (devices == null) {
-      return; // what still runs on them will be gone
+      return; // Retried when the workloads that hold the devices have exited.
     }
     GuestBuilder draft = GuestBuilder.of(guest);
     draft.phase = Guest.Phase.STARTING;
@@ -125,8 +128,8 @@ final class HostTransition {
   }
 
   /**
-   * The attempt to move is off as far as this host is concerned. After the commit was asked for,
-   * the target keeps its room: the home may still journal the move.
+   * Abandons the migration on this host. If the commit has been requested, the target keeps its
+   * reservation, because the home may still commit.
    */
   void moveOff(Guest guest, String why) {
     if (guest.asks()) {
@@ -136,7 +139,10 @@ final class HostTransition {
     }
   }
 
-  /** The attempt to move is off for certain: the commit was not asked for, or the home said no. */
+  /**
+   * Aborts the migration and withdraws the offer. Valid only if the commit was never requested or
+   * the home has rejected it.
+   */
   void moveRefused(Guest guest, String why) {
     Guest.Move move = guest.move();
     if (move != null) {
@@ -145,7 +151,7 @@ final class HostTransition {
     }
   }
 
-  /** The attempt to move is off because the guest could not be checkpointed. */
+  /** Aborts the migration because the guest could not be checkpointed. */
   void moveUnsaved(Guest guest, String why) {
     Guest.Move move = guest.move();
     if (move != null) {
@@ -162,7 +168,10 @@ final class HostTransition {
         new HostEffect.MoveOver(guest.id(), target, failed, Math.max(0, pause), carried, false));
   }
 
-  /** The body goes on where it stands, or at once ends when its lease is over. */
+  /**
+   * Resumes a paused workload, or evicts the guest if its workload is gone or its lease has
+   * expired.
+   */
   void resume(Guest guest) {
     if (!guest.bodyThere() || !guest.lease().coversAt(now.bootMillis())) {
       leave(
@@ -184,7 +193,7 @@ final class HostTransition {
     put(draft);
   }
 
-  /** Sends the home everything of it that is here. */
+  /** Sends a home a report of its guests on this host. */
   void report(NodeName home) {
     HomeConnection contact = table.contact(home);
     List<Guest> guests = table.of(home);
@@ -228,7 +237,7 @@ final class HostTransition {
     boolean left = guest.phase() == Guest.Phase.LEFT && guest.bodyThere();
     boolean moves = guest.phase() == Guest.Phase.ASKING && !guest.asks();
     if (left || moves) {
-      // Its body is being killed: until it is gone nobody may start another.
+      // The workload is being killed. No new attempt may start until it has exited.
       return new GuestState.Running(guest.startedAtMillis(), null);
     }
     if (guest.phase() == Guest.Phase.RUNNING && table.rests(guest)) {
@@ -236,7 +245,7 @@ final class HostTransition {
     }
     return switch (guest.phase()) {
       case QUEUED, PREPARING -> new GuestState.Preparing();
-      // What is packed on the way to another host is of use to that one: the home will get a newer.
+      // A pre-copy image is meant for the target only. The home will get a newer one.
       case STARTING, RUNNING, OFFERING, PAUSING, PARKED, STOPPING ->
           new GuestState.Running(
               guest.startedAtMillis(), guest.move() == null ? guest.image() : null);

@@ -1,9 +1,11 @@
 package dev.mosey.policy.host;
 
 /**
- * For how long a program has neither computed nor written. It is looked at from time to time; who
- * can't work at a look, because it stands still for a move or its home takes no output, was not
- * idle until then. Not for several threads.
+ * Tracks how long a program has used no CPU time and produced no output. The idle time resets
+ * whenever a sample finds the program blocked, for example by a migration or by output
+ * backpressure.
+ *
+ * <p>Not thread-safe.
  */
 public final class IdleTracker {
   private final long limitMillis;
@@ -11,25 +13,25 @@ public final class IdleTracker {
   private long sinceMillis;
 
   /**
-   * It begins now.
+   * Starts tracking at the given time.
    *
-   * @param limitMillis how long it may be idle; 0 = for ever
+   * @param limitMillis the maximum idle time, or 0 for no limit
    */
   public IdleTracker(long limitMillis, long nowMillis) {
     this.limitMillis = limitMillis;
     this.sinceMillis = nowMillis;
   }
 
-  /** It has written. */
+  /** Records that the program has produced output. */
   public void wrote(long nowMillis) {
     sinceMillis = nowMillis;
   }
 
   /**
-   * Whether it has been idle for too long.
+   * Records a sample, and returns true if the idle limit has been reached.
    *
-   * @param cpuMillisNow processor time that it has used in all
-   * @param couldWork whether nothing kept it from working
+   * @param cpuMillisNow the program's total CPU time
+   * @param couldWork false if the host was blocking the program
    */
   public boolean isOver(long cpuMillisNow, boolean couldWork, long nowMillis) {
     if (cpuMillisNow != cpuMillis || !couldWork) {

@@ -6,17 +6,17 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 
 /**
- * Room that is kept for a process which another host wants to give to this one.
+ * A capacity reservation for a task that is migrating to this host.
  *
- * @param id the process
- * @param incarnation at the source
- * @param move number of the attempt
- * @param source who gives it
- * @param spec what it is
- * @param taking the image that is being taken, or null
- * @param image the image as it is here, checked; null when none is here
- * @param taken whether the source was told that all is here
- * @param until when the room is given free, boot-time milliseconds
+ * @param id the task
+ * @param incarnation the attempt number at the source
+ * @param move the migration number
+ * @param source the source node
+ * @param spec the job spec
+ * @param taking the image being fetched from the source, or null
+ * @param image the verified local copy, or null
+ * @param taken true once the transfer has been acknowledged to the source
+ * @param until when the reservation expires, in boot-time milliseconds
  */
 public record IncomingMigration(
     ProcessId id,

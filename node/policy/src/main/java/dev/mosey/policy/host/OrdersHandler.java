@@ -11,7 +11,7 @@ import dev.mosey.protocol.wire.Orders.Order;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.Map;
 
-/** Obeys a home. */
+/** Applies a home's orders to the guests on this host. */
 final class OrdersHandler {
   private static final int SIGCONT = 18;
 
@@ -26,7 +26,8 @@ final class OrdersHandler {
   void take(Orders orders) {
     HomeConnection contact = table.contact(orders.books().home());
     if (!orders.to().equals(table.self)) {
-      // Meant for an earlier session: that it is over is what the home must hear.
+      // The orders are addressed to an earlier session. Report so that the home learns of the
+      // restart.
       handling.reportSoon(orders.books().home());
       return;
     }
@@ -46,7 +47,10 @@ final class OrdersHandler {
     }
   }
 
-  /** Durably: its successor may come after a restart of this daemon. */
+  /**
+   * Forgets a home durably, because its replacement may appear only after this daemon has
+   * restarted.
+   */
   void forget(NodeName home) {
     HomeConnection contact = table.contacts().get(home);
     if (contact != null && contact.books() != null) {
@@ -56,8 +60,9 @@ final class OrdersHandler {
   }
 
   /**
-   * Ends what books have left here that are gone for good: others, which begin to count anew, would
-   * take it for their own. Whether nothing is left; else their orders come again.
+   * Removes the guests of job records that are permanently lost. The new records reuse job numbers
+   * and would mistake these guests for their own. Returns false while any remain; the home then
+   * repeats its orders.
    */
   private boolean isCleared(NodeName home) {
     for (Guest guest : table.of(home)) {
@@ -90,7 +95,7 @@ final class OrdersHandler {
       case Order.Drop drop -> drop(guest);
       case Order.PleaseMove nobodySaysIt -> {}
       case Order.Signal signal -> {
-        // Before it has started nobody would hear it: the order comes again until then.
+        // A workload cannot receive signals before it starts. The home repeats the order.
         boolean hears = guest != null && guest.bodyThere() && hears(guest.phase(), signal.signal());
         if (hears && table.isNewSignal(signal.request())) {
           handling.add(new HostEffect.SignalBody(guest.id(), guest.incarnation(), signal.signal()));
@@ -109,7 +114,7 @@ final class OrdersHandler {
     };
   }
 
-  /** Paused, kept, and let go on: as when its lease is about to end. */
+  /** Pauses, checkpoints and resumes the guest, using the same path as for an expiring lease. */
   private void save(Order.Save save, Guest guest) {
     boolean can =
         guest != null && guest.phase() == Guest.Phase.RUNNING && guest.spec().move().saves();
@@ -122,7 +127,7 @@ final class OrdersHandler {
     }
   }
 
-  /** Who waits for room waits no longer when it is to run now. */
+  /** Starts a prefetched guest without waiting for a slot, if the order says to run it now. */
   private void now(Order.Start start) {
     Guest guest = table.guest(start.id(), start.incarnation());
     if (start.now() && guest != null && guest.phase() == Guest.Phase.QUEUED) {
@@ -151,7 +156,7 @@ final class OrdersHandler {
       handling.refuse(draft, RefusalCode.BLOCKED, table.self.node() + " is not accepting guests");
       return;
     } else if (table.unable(spec) != null) {
-      // Its home knew an earlier life of this node.
+      // The home used the capacity of an earlier session of this node.
       handling.refuse(draft, RefusalCode.FULL, table.unable(spec));
       return;
     } else if (!start.now() && (!table.hasRoom(spec) || !table.ahead.isEmpty())) {
@@ -186,7 +191,10 @@ final class OrdersHandler {
     handling.tryStart(guest);
   }
 
-  /** The home gives out a new incarnation only when the older one does not run: so it must not. */
+  /**
+   * Kills older attempts of the task. The home starts a new attempt only once it considers them
+   * dead.
+   */
   private void endOlder(Order.Start start) {
     for (Guest older : java.util.List.copyOf(table.guests(start.id()))) {
       if (!older.phase().isOver() && older.phase() != Guest.Phase.DRAINING) {
@@ -247,7 +255,7 @@ final class OrdersHandler {
         }
       }
       case DRAINING, ENDED, LEFT, REFUSED -> {
-        // Of a body that is still being killed there is no news before it is gone.
+        // There is nothing new to report until the killed workload has exited.
         if (!guest.bodyThere()) {
           handling.reportSoon(stop.id().home());
         }
@@ -281,7 +289,8 @@ final class OrdersHandler {
       if (guest.bodyThere() || guest.image() != null) {
         handling.resume(guest);
       } else {
-        // Ended for a move that is off: it begins again, as it would have at the target.
+        // The workload was killed for the aborted migration, so the task restarts, as it would have
+        // on the target.
         handling.refuse(GuestBuilder.of(guest), RefusalCode.STOPPED, aborted.why());
       }
     }

@@ -7,25 +7,24 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Guests accepted ahead of room. Where guests end within milliseconds, a start that had to wait for
- * the end of another to be told, written and answered would leave the slot empty for most of the
- * time. So such a host takes as many more as it will likely be done with soon; they start in the
- * order in which they came, and what gets no room after all goes back to its home.
+ * Holds guests that were accepted before a slot was free. With very short tasks, slots would
+ * otherwise be idle for most of the time, waiting for the round trip to the home. Prefetched guests
+ * start in arrival order, and return to their home if no slot becomes free in time.
  *
- * <p>How many: as much work as the slots do in {@code aheadMillis}, by the time that guests ran
- * here of late, a running mean in which the newest weighs an eighth. Once one has waited in vain,
- * those that hold the slots run for longer than that: nothing is known until the next has ended.
+ * <p>The queue holds as much work as the slots complete in {@link GuestsSettings#aheadMillis},
+ * based on an exponential moving average of run times. A timeout shows that the running tasks take
+ * longer than that, and stops prefetching until the next task finishes.
  */
 final class PrefetchQueue {
   private static final double NEWEST = 0.125;
 
-  /** Until a guest has ended: for ever. */
+  /** An unknown run time counts as infinite, which disables prefetching. */
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
   private final Map<ProcessId, Integer> waiting;
   private double meanMillis;
 
-  /** Nobody waits; until a guest has ended nothing is known of how long they run. */
+  /** Creates an empty queue with no run time estimate. */
   PrefetchQueue() {
     this(new LinkedHashMap<>(), UNKNOWN);
   }
@@ -43,29 +42,32 @@ final class PrefetchQueue {
     return waiting.isEmpty();
   }
 
-  /** A guest has ended by itself after so long. */
+  /** Adds the run time of a finished guest to the average. */
   void ran(long millis) {
     double took = Math.max(1, millis);
     meanMillis = meanMillis == UNKNOWN ? took : meanMillis + NEWEST * (took - meanMillis);
   }
 
-  /** One got no room in the time that it should have taken. */
+  /** Discards the run time estimate after a prefetched guest has timed out. */
   void waitedInVain() {
     meanMillis = UNKNOWN;
   }
 
-  /** How many more may come than there is room for. */
+  /** Returns how many more guests can be prefetched. */
   int free(Capacity capacity, GuestsSettings settings) {
     double most = capacity.slots() * settings.aheadMillis() / meanMillis;
     return Math.max(0, (int) Math.min(most, settings.aheadMax()) - waiting.size());
   }
 
-  /** A guest in phase QUEUED that was just put into the table. */
+  /** Appends a guest that was just added to the table in phase QUEUED. */
   void add(Guest guest) {
     waiting.put(guest.id(), guest.incarnation());
   }
 
-  /** Starts the first of those that wait, as far as there is room; forgets who waits no longer. */
+  /**
+   * Starts queued guests in order while there is capacity, and drops entries that are no longer
+   * queued.
+   */
   void next(HostTransition handling) {
     GuestTable table = handling.table;
     for (Iterator<Map.Entry<ProcessId, Integer>> each = waiting.entrySet().iterator();

@@ -4,7 +4,7 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
-/** All guests leave, because this daemon ends. */
+/** Evicts guests when the daemon shuts down or hands over to a successor. */
 final class ShutdownDrain {
   private final HostTransition handling;
 
@@ -20,8 +20,8 @@ final class ShutdownDrain {
   }
 
   /**
-   * Another daemon takes over: what it can't take leaves now, and what is in the middle of
-   * something comes to its end first. Only the home decides about a move that it was asked for.
+   * Prepares a handover. Evicts the guests that the successor cannot adopt, and returns the others
+   * to a stable phase. A migration whose commit has been requested is left for the home to decide.
    */
   void handOver(Reason why) {
     handling.table.mode = HostInput.Mode.BLOCKED;
@@ -66,7 +66,10 @@ final class ShutdownDrain {
     }
   }
 
-  /** Whether the keeper alone runs it: what lives inside a daemon, or talks with it, can't. */
+  /**
+   * True if the workload depends only on the keeper. Workloads that run inside the daemon or are
+   * connected to it cannot be handed over.
+   */
   private static boolean canBeCarried(Guest guest) {
     return guest.spec().kind() == Kind.COMMAND;
   }
@@ -109,7 +112,8 @@ final class ShutdownDrain {
         handling.moveOff(guest, why.text());
         handling.put(leaving(guest, Guest.Phase.PAUSING, why));
       }
-      // Paused and packed: the image goes on, whatever the home decides about the move.
+      // The task is already checkpointed, and resumes from its image whatever the home decides
+      // about the migration.
       case PACKED, ASKING, PARKED -> {
         handling.moveOff(guest, why.text());
         handling.leave(guest, why);

@@ -8,7 +8,7 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.Collection;
 import java.util.List;
 
-/** What bodies do, by themselves or because they were told to. */
+/** Updates the state of guests in response to events from their workloads. */
 final class WorkloadEventHandler {
   private final HostTransition handling;
   private final GuestTable table;
@@ -114,7 +114,7 @@ final class WorkloadEventHandler {
         draft.image = e.image();
         new GuestMigrations(handling).saved(handling.put(draft));
       }
-      // A paused body's image is newer; a body that is over has no use for one.
+      // A paused workload already has a newer image, and a finished one needs none.
       case QUEUED, PREPARING, PACKED, ASKING, PARKED, FROZEN, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
   }
@@ -138,7 +138,7 @@ final class WorkloadEventHandler {
         if (hadEnded(guest, e.exit())) {
           over(guest, e, Exit.code(e.exit().code()));
         } else {
-          // Its image is what matters now, if it has one; and only the home decides.
+          // The migration no longer needs the workload. Keep waiting for the home's decision.
           handling.put(withoutBody(guest));
         }
       }
@@ -148,8 +148,8 @@ final class WorkloadEventHandler {
   }
 
   /**
-   * Whether it had ended by itself before it was to stand still, and only its last output was
-   * waited for: what stands still exits with no status. Its home has not been asked to move it.
+   * True if the workload exited on its own before the pause took effect, which an exit code proves:
+   * a paused workload can only die from a signal. The commit has not been requested in this case.
    */
   private static boolean hadEnded(Guest guest, Exit exit) {
     return guest.bodyThere() && guest.image() == null && exit.code() != null;
@@ -166,7 +166,7 @@ final class WorkloadEventHandler {
       handling.over(draft, Guest.Phase.LEFT, guest.leaving());
     } else {
       draft.exit = exit;
-      // Nobody goes on from its last checkpoint any more.
+      // The result files replace the last checkpoint, which is no longer needed.
       draft.image = e.files();
       draft.outputTaken = e.outputTaken();
       draft.endedAtMillis = e.epochMillis();
@@ -179,9 +179,8 @@ final class WorkloadEventHandler {
   }
 
   /**
-   * Whether it has ended because this host wished it to leave, not for reasons of its own or for
-   * another of its host's: then it is to run on elsewhere. When a machine is shut down, others send
-   * signals as well.
+   * True if the exit was caused by an eviction, so that the task should continue elsewhere. An
+   * unexplained signal also counts, because other processes send signals during a system shutdown.
    */
   private static boolean leaves(Guest guest, Exit exit) {
     return guest.leaving() != null
@@ -214,7 +213,7 @@ final class WorkloadEventHandler {
     startOthers(guest);
   }
 
-  /** A newer incarnation may have waited for this one's body to be gone, others for its devices. */
+  /** Starts guests that were waiting for this workload to exit or to release its devices. */
   private void startOthers(Guest gone) {
     Collection<Guest> others =
         gone.devices().isEmpty() ? List.copyOf(table.guests(gone.id())) : table.all();

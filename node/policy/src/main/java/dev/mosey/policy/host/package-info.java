@@ -1,2 +1,5 @@
-/** A host: the incarnations that run on this node, their leases, and the host's side of moves. */
+/**
+ * The decision logic of a host: the task attempts on this node, their leases, and the host's side
+ * of migrations.
+ */
 package dev.mosey.policy.host;

@@ -7,26 +7,26 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The keys that a node goes by: one, or several while the cluster's key is being changed. It is
- * changed in {@link Step}s, each of which all nodes take before any takes the next. So every node
- * accepts what any other shows, at every moment.
+ * The cluster keys of a node: normally one, or several during a key rotation. All nodes complete
+ * each {@link Step} before any starts the next, so every node always accepts the key that any other
+ * presents.
  *
- * <p>Of two keys the one that was made later is the greater, and a node never goes back to a lesser
- * one. Therefore steps may be repeated, come late, be cut off and begun again by somebody else, and
- * two changes at once do no harm: the later key remains.
+ * <p>Keys are ordered by creation time, and a node never returns to an older one. Steps can
+ * therefore be repeated, delayed, or restarted by another operator. Of two concurrent rotations,
+ * the newer key wins.
  *
- * @param <K> a key
- * @param shown what this node shows to others
- * @param accepted what others may show to it, {@code shown} among them
+ * @param <K> the key type
+ * @param shown the key that this node presents
+ * @param accepted the keys that this node accepts, including {@code shown}
  */
 public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted) {
-  /** What all nodes do with a new key, one step after the other. */
+  /** The steps of a key rotation, in order. */
   public enum Step {
-    /** Accept it beside their own. */
+    /** Accept the new key in addition to the current one. */
     ACCEPT,
-    /** Show it; the one before is still accepted. */
+    /** Present the new key, and still accept the old one. */
     SHOW,
-    /** Accept nothing that is older. */
+    /** Stop accepting older keys. */
     KEEP
   }
 
@@ -38,9 +38,10 @@ public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted
   }
 
   /**
-   * The ring after a step with this key.
+   * Returns the key ring after a rotation step.
    *
-   * @throws IllegalStateException when the key is to be accepted, and a later one is shown already
+   * @throws IllegalStateException if the step is {@code ACCEPT} and a newer key is already
+   *     presented
    */
   public KeyRing<K> after(Step step, K key) {
     boolean isPast = shown.compareTo(key) > 0;
@@ -57,9 +58,9 @@ public record KeyRing<K extends Comparable<K>>(K shown, NavigableSet<K> accepted
   }
 
   /**
-   * The key of a change that was begun and not finished, if there is one.
+   * Returns the new key of an unfinished rotation, if there is one.
    *
-   * @param accepted by each node
+   * @param accepted the keys that each node accepts
    */
   public static <K extends Comparable<K>> Optional<K> begun(
       Collection<? extends Collection<K>> accepted) {

@@ -1,2 +1,2 @@
-/** How the cluster's key is changed while the cluster runs. */
+/** Online rotation of the cluster key. */
 package dev.mosey.policy.key;

@@ -1,10 +1,10 @@
 package dev.mosey.policy.lease;
 
 /**
- * The two clocks at one moment.
+ * A simultaneous reading of the wall clock and the boot-time clock.
  *
- * @param epochMillis wall clock; for what people read, may jump
- * @param bootMillis the boot-time clock of this machine, which runs on in suspend and never jumps;
- *     for leases. Comparable only with readings of the same machine since the same boot
+ * @param epochMillis the wall clock, used for timestamps; may jump
+ * @param bootMillis the monotonic boot-time clock, used for leases. It keeps running during
+ *     suspend, and is comparable only within one boot of one machine
  */
 public record ClockReading(long epochMillis, long bootMillis) {}

@@ -4,26 +4,26 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What a home remembers of the leases that it granted since its opening. Not journalled: a lease
- * granted by an earlier opening is waited for from the opening on.
+ * The leases that a home has granted since its job records were opened. Grants are not durable, so
+ * a restarted home waits a full lease duration for any earlier ones.
  *
- * @param <K> what names a process
+ * @param <K> the type that identifies a task
  */
 public final class GrantedLeases<K> {
   private final Map<K, Grant> grants;
 
   /**
-   * One incarnation's last lease.
+   * The latest lease of one attempt.
    *
-   * @param incarnation of the process
-   * @param placedMillis when it was placed in this opening, on the home's boot-time clock; {@link
-   *     Long#MIN_VALUE} when an earlier opening did
-   * @param untilMillis when the last lease has lapsed for certain; {@link Long#MIN_VALUE} when none
+   * @param incarnation the attempt number
+   * @param placedMillis when the attempt was placed, on the home's boot-time clock; {@link
+   *     Long#MIN_VALUE} if that was before the job records were opened
+   * @param untilMillis when the lease is certain to have expired; {@link Long#MIN_VALUE} if none
    *     was granted
    */
   public record Grant(int incarnation, long placedMillis, long untilMillis) {}
 
-  /** Nothing granted yet. */
+  /** Creates an empty table. */
   public GrantedLeases() {
     grants = new HashMap<>();
   }
@@ -32,23 +32,24 @@ public final class GrantedLeases<K> {
     this.grants = new HashMap<>(grants);
   }
 
-  /** An independent copy. */
+  /** Returns an independent copy. */
   public GrantedLeases<K> copy() {
     return new GrantedLeases<>(grants);
   }
 
   /**
-   * This incarnation was placed in this opening, so that no other lease for it can be about: until
-   * the first grant its host does not run it.
+   * Records a new placement. No earlier lease can exist for this attempt, so its host will not run
+   * it before the first grant.
    */
   public void placed(K process, int incarnation, long bootMillis) {
     grants.put(process, new Grant(incarnation, bootMillis, Long.MIN_VALUE));
   }
 
   /**
-   * A lease goes out. To be called before the orders that grant it are sent.
+   * Records a lease. Must be called before the orders that grant it are sent.
    *
-   * @param receivedMillis when the answered report was received, on the home's boot-time clock
+   * @param receivedMillis when the report being answered was received, on the home's boot-time
+   *     clock
    */
   public void grant(
       K process, int incarnation, long leaseMillis, long receivedMillis, LeaseRules rules) {
@@ -60,15 +61,15 @@ public final class GrantedLeases<K> {
   }
 
   /**
-   * The last grant of this incarnation in this opening, or null: an earlier opening may have
-   * granted.
+   * Returns the attempt's latest grant. Null means that a lease from before the job records were
+   * opened may still exist.
    */
   public Grant of(K process, int incarnation) {
     Grant grant = grants.get(process);
     return grant != null && grant.incarnation == incarnation ? grant : null;
   }
 
-  /** The process needs no memory any more: it has ended or waits. */
+  /** Removes the entry of a task that has finished or was requeued. */
   public void forget(K process) {
     grants.remove(process);
   }

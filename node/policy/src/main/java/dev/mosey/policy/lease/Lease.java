@@ -1,23 +1,24 @@
 package dev.mosey.policy.lease;
 
 /**
- * A host's right to run a guest.
+ * A host's time-limited permission to run a guest.
  *
- * @param deadlineMillis until when, on the host's boot-time clock; at that moment it has lapsed
+ * @param deadlineMillis the first instant at which the lease is expired, on the host's boot-time
+ *     clock
  */
 public record Lease(long deadlineMillis) {
-  /** No right at all: the guest waits. */
+  /** No lease has been granted, so the guest must wait. */
   public static final Lease NONE = new Lease(Long.MIN_VALUE);
 
-  /** Needs none: the guest of the home on the same machine, which dies with it. */
+  /** Never expires. Used for tasks on their home's own node, which fail together with the home. */
   public static final Lease UNBOUNDED = new Lease(Long.MAX_VALUE);
 
   /**
-   * What orders grant.
+   * Returns the lease that an order grants.
    *
-   * @param sentMillis when the report that they answer was sent, on the host's boot-time clock;
-   *     negative when the orders answer no report that is remembered
-   * @param leaseMillis length granted; 0 = it needs none
+   * @param sentMillis when the report being answered was sent, on the host's boot-time clock;
+   *     negative if that report is unknown
+   * @param leaseMillis the granted duration, or 0 for an unbounded lease
    */
   public static Lease granted(long sentMillis, long leaseMillis) {
     if (leaseMillis == 0) {
@@ -26,22 +27,22 @@ public record Lease(long deadlineMillis) {
     return sentMillis < 0 ? NONE : new Lease(sentMillis + leaseMillis);
   }
 
-  /** Whether the guest may run at this moment of the host's boot-time clock. */
+  /** True if the lease is valid at this time on the host's boot-time clock. */
   public boolean coversAt(long bootMillis) {
     return bootMillis < deadlineMillis;
   }
 
-  /** The longer of the two: a lease once granted is never taken back. */
+  /** Returns the lease that expires later. A granted lease is never shortened. */
   public Lease orLonger(Lease other) {
     return other.deadlineMillis > deadlineMillis ? other : this;
   }
 
-  /** Whether it ends by itself. */
+  /** True if the lease has an expiry time. */
   public boolean isBounded() {
     return deadlineMillis != Long.MAX_VALUE;
   }
 
-  /** How much of it is left; 0 when lapsed. */
+  /** Returns the remaining time, or 0 if the lease has expired. */
   public long leftAt(long bootMillis) {
     return coversAt(bootMillis) ? deadlineMillis - bootMillis : 0;
   }

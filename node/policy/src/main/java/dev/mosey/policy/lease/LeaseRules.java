@@ -1,21 +1,20 @@
 package dev.mosey.policy.lease;
 
 /**
- * How long a home waits for a lease that it granted. The host counts the lease from the sending of
- * its report, the home from the receipt of the same report, each on its own boot-time clock; the
- * receipt is never earlier than the sending, so only the clocks' difference in rate has to be
- * added.
+ * Determines how long a home waits for a granted lease to expire. The host measures a lease from
+ * sending its report, and the home from receiving that report, each on its own boot-time clock. The
+ * home therefore starts later, and has to allow only for clock drift, not for clock offset.
  *
- * @param drift greatest relative difference in rate of two machines' clocks, 0 to 0.1; 0.01 usual
- * @param marginMillis added on top, for the time in which the keeper's kill takes effect; 0 or more
- * @param ownToo whether guests of the home's own node need leases as well: where another node may
- *     open the books of this one
+ * @param drift the maximum relative difference between two machines' clock rates, from 0 to 0.1
+ * @param marginMillis extra time for the keeper's kill to take effect; not negative
+ * @param ownToo true if tasks on the home's own node also need leases, because another node can
+ *     take over the job records
  */
 public record LeaseRules(double drift, long marginMillis, boolean ownToo) {
-  /** One per cent, and a quarter of a second for the kill. */
+  /** The defaults: 1% drift and 250 ms for the kill. */
   public static final LeaseRules USUAL = new LeaseRules(0.01, 250);
 
-  /** Of a home whose books nobody else can open. */
+  /** Creates the rules for a home whose job records no other node can open. */
   public LeaseRules(double drift, long marginMillis) {
     this(drift, marginMillis, false);
   }
@@ -32,8 +31,8 @@ public record LeaseRules(double drift, long marginMillis, boolean ownToo) {
   }
 
   /**
-   * How long the home waits for a lease of this length, by its own clock: {@code L (1 + drift) +
-   * margin}.
+   * Returns how long the home waits on its own clock for a lease of duration L: {@code L (1 +
+   * drift) + margin}.
    */
   public long homeWaits(long leaseMillis) {
     return leaseMillis + (long) Math.ceil(leaseMillis * drift) + marginMillis;

@@ -1,24 +1,25 @@
 package dev.mosey.policy.lease;
 
 /**
- * The rules on which "at most one" stands. A node always runs under {@link #SAFE}; the explorer
- * switches one off at a time, to show that it would find the fault.
+ * The rules that guarantee that at most one attempt of a task runs at a time. Real nodes always use
+ * {@link #SAFE}. The explorer disables one rule at a time to show that it detects the resulting
+ * violation.
  *
- * @param leases a host runs a guest only under a lease, and the home waits for the last lease to
- *     lapse; else the home takes silence for death
- * @param sourceWaits a source that has asked for the commit stays paused until the home answers;
- *     else it resumes by itself after a while
- * @param homeWaitsAfterOpening a restarted home waits for the leases that it granted before; else
- *     it believes that there were none
- * @param renewsAsDecided while a write is under way a home renews only what that write leaves where
- *     it is; else it renews whatever a host says to run
+ * @param leases guests run only under a lease, and the home waits for the last lease to expire; if
+ *     false, the home assumes that an unreachable host is dead
+ * @param sourceWaits a migration source that has requested the commit stays paused until the home
+ *     replies; if false, it resumes after a timeout
+ * @param homeWaitsAfterOpening a restarted home waits for its earlier leases to expire; if false,
+ *     it assumes that there were none
+ * @param renewsAsDecided during a journal write, the home renews only placements that the write
+ *     leaves unchanged; if false, it renews every reported task
  */
 public record SafetyRules(
     boolean leases, boolean sourceWaits, boolean homeWaitsAfterOpening, boolean renewsAsDecided) {
-  /** All in force. */
+  /** Enables all rules. */
   public static final SafetyRules SAFE = new SafetyRules(true, true, true);
 
-  /** With the fourth in force. */
+  /** Creates rules with {@code renewsAsDecided} enabled. */
   public SafetyRules(boolean leases, boolean sourceWaits, boolean homeWaitsAfterOpening) {
     this(leases, sourceWaits, homeWaitsAfterOpening, true);
   }

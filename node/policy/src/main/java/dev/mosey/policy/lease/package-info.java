@@ -1,2 +1,2 @@
-/** The lease: the arithmetic behind "at most one incarnation of a process runs". */
+/** Lease timing, which guarantees that at most one attempt of a task runs at a time. */
 package dev.mosey.policy.lease;

@@ -4,66 +4,72 @@ import dev.mosey.policy.host.HostInput.Mode;
 import java.time.LocalDateTime;
 
 /**
- * Whether a machine takes guests while its owner may need it. It opens when its keyboard has rested
- * for long enough, in its hours, and while its own programs leave room; else it is closed, and
- * guests that are here stand still. Immutable: each look gives the next.
+ * Decides whether a workstation accepts guests. The machine is open if its owner has been idle long
+ * enough, the time is within the guest hours, and the owner's load is low. Otherwise it is closed,
+ * and its guests are suspended. Immutable: each sample produces the next state.
  *
- * @param mode {@code OPEN}, or why it is closed
- * @param sinceMillis since when it has been open or closed, boot-time milliseconds
- * @param busy whether its own programs need it
- * @param turningMillis since when their load has said the contrary of {@code busy}; {@link
- *     Long#MAX_VALUE} = it does not
+ * @param mode {@code OPEN}, or the reason why the machine is closed
+ * @param sinceMillis when the machine last opened or closed, in boot-time milliseconds
+ * @param busy whether the owner's load counts as high
+ * @param turningMillis when the measured load began to contradict {@code busy}, or {@link
+ *     Long#MAX_VALUE} if it agrees
  */
 public record GuestAdmission(Mode mode, long sinceMillis, boolean busy, long turningMillis) {
-  /** Where nothing closes it. */
+  /** The state of a machine without admission rules. */
   public static final GuestAdmission OPEN = new GuestAdmission(Mode.OPEN, 0, false, Long.MAX_VALUE);
 
-  /** Before the first look: closed, and what that look says counts at once. */
+  /** The state before the first sample: closed, with the first sample taking effect immediately. */
   public static final GuestAdmission UNKNOWN =
       new GuestAdmission(Mode.IN_USE, Long.MAX_VALUE, true, Long.MIN_VALUE / 2);
 
-  /** A program that starts is not yet work. */
+  /**
+   * How long the load must stay high before the machine closes, so that brief spikes are ignored.
+   */
   private static final long BUSY_MILLIS = 5_000;
 
-  /** Nor does a pause end it. */
+  /**
+   * How long the load must stay low before the machine reopens, so that brief pauses are ignored.
+   */
   private static final long CALM_MILLIS = 60_000;
 
-  /** The load that is calm again, of that which is too much. */
+  /** Hysteresis: a busy machine reopens only below this fraction of the load threshold. */
   private static final double CALM = 0.75;
 
   /**
-   * When it is open.
+   * The conditions under which the machine accepts guests.
    *
-   * @param idleMillis how long nobody must have touched keyboard or terminals; 0 = no matter
-   * @param hours only in these
-   * @param ownLoadBelow only while other programs than Mosey's load it less; 0 = no matter
-   * @param leaveMillis after so long what stands still here moves away if it can
+   * @param idleMillis the required time without keyboard or terminal activity; 0 disables the check
+   * @param hours the hours in which guests are accepted
+   * @param ownLoadBelow the load from programs outside Mosey must be below this; 0 disables the
+   *     check
+   * @param leaveMillis how long guests stay suspended before they migrate away, if they can
    */
   public record Rules(long idleMillis, GuestHours hours, double ownLoadBelow, long leaveMillis) {
-    /** Always open. */
+    /** No conditions, so the machine is always open. */
     public static final Rules NONE = new Rules(0, GuestHours.ALWAYS, 0, 0);
 
-    /** Whether it is always open. */
+    /** True if no condition is configured. */
     public boolean none() {
       return idleMillis <= 0 && hours.spans().isEmpty() && ownLoadBelow <= 0;
     }
   }
 
   /**
-   * What the machine is like now.
+   * A sample of the owner's activity.
    *
-   * @param clock on its wall
-   * @param idleMillis since when nobody has touched it; {@link Long#MAX_VALUE} = nobody is there
-   * @param ownLoad of other programs than Mosey's; 1.0 = every core is busy once
+   * @param clock the local wall-clock time
+   * @param idleMillis the time since the last user input, or {@link Long#MAX_VALUE} if no user is
+   *     present
+   * @param ownLoad the load from programs outside Mosey; 1.0 means one runnable process per core
    */
   public record Seen(LocalDateTime clock, long idleMillis, double ownLoad) {}
 
-  /** Whether guests are let in. */
+  /** True if the machine accepts guests. */
   public boolean isOpen() {
     return mode == Mode.OPEN;
   }
 
-  /** One look. */
+  /** Returns the state after a new sample. */
   public GuestAdmission look(Rules rules, Seen seen, long nowMillis) {
     double mark = busy ? rules.ownLoadBelow() * CALM : rules.ownLoadBelow();
     boolean contrary = busy ? seen.ownLoad() < mark : seen.ownLoad() >= mark;
@@ -83,7 +89,9 @@ public record GuestAdmission(Mode mode, long sinceMillis, boolean busy, long tur
         next, same ? sinceMillis : nowMillis, nowBusy, turns ? Long.MAX_VALUE : turning);
   }
 
-  /** Whether what stands still here is to move away. */
+  /**
+   * True if the machine has been closed for so long that its suspended guests should migrate away.
+   */
   public boolean sendsAway(Rules rules, long nowMillis) {
     return !isOpen()
         && sinceMillis != Long.MAX_VALUE

@@ -13,13 +13,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Hours of the week, by the clock on the wall: {@code mon-fri 19:00-07:00, sat-sun}. What ends
- * before it begins goes on over midnight and belongs to the day on which it begins.
+ * A weekly schedule in local time, such as {@code mon-fri 19:00-07:00, sat-sun}. A span that ends
+ * before it starts continues past midnight, and belongs to the day on which it starts.
  *
- * @param spans any of them
+ * @param spans the time spans; an empty list means always
  */
 public record GuestHours(List<Span> spans) {
-  /** All of the week. */
+  /** The schedule that covers the whole week. */
   public static final GuestHours ALWAYS = new GuestHours(List.of());
 
   private static final Pattern PART =
@@ -29,11 +29,11 @@ public record GuestHours(List<Span> spans) {
   private static final int SHORT = 3;
 
   /**
-   * The same hours on some days.
+   * A time range that repeats on certain days.
    *
-   * @param days on which it begins
-   * @param from the first moment
-   * @param to the first moment after it; not later than {@code from}: on the next day
+   * @param days the days on which the range starts
+   * @param from the start time, inclusive
+   * @param to the end time, exclusive; on the next day if not after {@code from}
    */
   public record Span(Set<DayOfWeek> days, LocalTime from, LocalTime to) {
     boolean contains(LocalDateTime moment) {
@@ -52,15 +52,15 @@ public record GuestHours(List<Span> spans) {
     spans = List.copyOf(spans);
   }
 
-  /** Whether the moment is among them. */
+  /** True if the schedule includes the given time. */
   public boolean contains(LocalDateTime moment) {
     return spans.isEmpty() || spans.stream().anyMatch(span -> span.contains(moment));
   }
 
   /**
-   * Reads them; an empty text is always.
+   * Parses a schedule. Blank text means always.
    *
-   * @throws IllegalArgumentException with a sentence for who wrote it
+   * @throws IllegalArgumentException with a user-facing message if the text is invalid
    */
   public static GuestHours parse(String text) {
     List<Span> spans = new ArrayList<>();

@@ -1,2 +1,2 @@
-/** When a machine takes guests although it is somebody's own. */
+/** Decides when a workstation may run guests without disturbing its owner. */
 package dev.mosey.policy.owner;

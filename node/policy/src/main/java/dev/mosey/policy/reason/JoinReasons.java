@@ -68,7 +68,7 @@ public final class JoinReasons {
     return new Reason(reason.cause(), "rejected by " + member + ": " + reason.text());
   }
 
-  /** Returns what the user can do about a cause, or null if its text says so already. */
+  /** Returns a suggested fix for a cause, or null if the reason's text already includes one. */
   public static String hint(Cause cause) {
     if (cause == Cause.WRONG_KEY) {
       return "run moskey invite on a member, then run the moskey join line that it prints here";

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Decides who may do what. */
+/** Authorizes requests in a multi-user cluster. */
 public final class AccessPolicy {
-  /** What a job gets that does not say; a lower one comes sooner. */
+  /** The priority of a job that specifies none. Lower values start sooner. */
   public static final int USUAL_PRIORITY = 50;
 
   private AccessPolicy() {}
 
   /**
-   * Why somebody may not do something, in one line; empty when they may.
+   * Returns a one-line error if the principal lacks the permission, otherwise empty.
    *
-   * @param what it is about, as the line names it: a job or a machine
-   * @param owners whose that is; empty: nobody's
+   * @param what the name of the job or machine, for the error message
+   * @param owners the owners of that job or machine; may be empty
    */
   public static Optional<String> refusal(
       Principal who, Permission needed, String what, Collection<String> owners) {
@@ -47,21 +47,26 @@ public final class AccessPolicy {
         });
   }
 
-  /** Why somebody may not give a job this priority; null is the usual one. */
+  /**
+   * Returns an error if the principal may not set this priority. Null means the default priority.
+   */
   public static Optional<String> refusedPriority(Principal who, Integer priority) {
     return who.administrator() || priority == null || priority >= USUAL_PRIORITY
         ? Optional.empty()
         : Optional.of("only administrators may set a priority below " + USUAL_PRIORITY);
   }
 
-  /** Why somebody may not submit in this name; null is their own. */
+  /**
+   * Returns an error if the principal may not submit as this user. Null means the principal's own
+   * name.
+   */
   public static Optional<String> refusedName(Principal who, String user) {
     return who.holdsKey() || user == null || user.isBlank() || user.equals(who.user())
         ? Optional.empty()
         : Optional.of("cannot submit as " + user + ": you are " + who.user());
   }
 
-  /** Those who own something, without the names of nobody. */
+  /** Returns the distinct owner names, omitting null and empty ones. */
   public static List<String> owners(String... names) {
     return java.util.Arrays.stream(names)
         .filter(Objects::nonNull)

@@ -1,16 +1,16 @@
 package dev.mosey.policy.right;
 
-/** What is needed for a request. */
+/** The permission that a request requires. */
 public enum Permission {
-  /** Nothing but to be known. */
+  /** Any authenticated user. */
   KNOWN,
 
-  /** To be the owner of what it is about, or an administrator. */
+  /** The owner of the job or machine, or an administrator. */
   OWNER,
 
-  /** To be the owner: nobody else may act as them, an administrator neither. */
+  /** Only the owner. Even administrators may not act as another user. */
   SELF,
 
-  /** To be an administrator. */
+  /** Only administrators. */
   ADMINISTRATOR
 }

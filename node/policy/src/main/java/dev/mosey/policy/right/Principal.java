@@ -1,14 +1,14 @@
 package dev.mosey.policy.right;
 
 /**
- * Who asks.
+ * The authenticated sender of a request.
  *
- * @param user their name, the same on all machines
- * @param administrator whether they are one
- * @param holdsKey whether they have shown the cluster's own key, from which all rights come
+ * @param user the user name, which is the same on all machines
+ * @param administrator whether the user is an administrator
+ * @param holdsKey whether the sender holds the cluster key, which grants every permission
  */
 public record Principal(String user, boolean administrator, boolean holdsKey) {
-  /** Who has the cluster's key, and speaks for this user. */
+  /** Returns a principal that holds the cluster key and acts as the given user. */
   public static Principal withKey(String user) {
     return new Principal(user, true, true);
   }

@@ -1,2 +1,2 @@
-/** Who may do what in a cluster that several people share. */
+/** Access control for multi-user clusters. */
 package dev.mosey.policy.right;

@@ -13,16 +13,16 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Rewrites all jars below a directory without compression, so that the archive around them
- * compresses them together, which takes half of the space; and with one time and one order, so that
- * the same content gives the same bytes.
+ * Rewrites all jars under a directory without compression. The enclosing archive then compresses
+ * them together, which halves its size. Entries get a fixed timestamp and order, so that the build
+ * is reproducible.
  *
  * <p>{@code java StoreJars.java DIRECTORY SECONDS-SINCE-1970}
  */
 public final class StoreJars {
   private StoreJars() {}
 
-  /** Rewrites what is below {@code args[0]}. */
+  /** Rewrites the jars under {@code args[0]}. */
   public static void main(String[] args) throws IOException {
     LocalDateTime time =
         LocalDateTime.ofInstant(Instant.ofEpochSecond(Long.parseLong(args[1])), ZoneOffset.UTC);
@@ -40,7 +40,7 @@ public final class StoreJars {
     try (ZipFile from = new ZipFile(jar.toFile());
         ZipOutputStream to = new ZipOutputStream(Files.newOutputStream(written))) {
       to.setMethod(ZipOutputStream.STORED);
-      // What describes a jar comes first, as some readers expect.
+      // Some jar readers expect the META-INF entries first.
       Comparator<ZipEntry> order =
           Comparator.comparing((ZipEntry entry) -> !entry.getName().startsWith("META-INF/"))
               .thenComparing(ZipEntry::getName);

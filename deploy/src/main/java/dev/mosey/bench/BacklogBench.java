@@ -13,7 +13,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A daemon with as many waiting jobs of 2 KB as it admits: its memory, and its start after kill -9.
+ * Fills a daemon's queue to its limit with 2 KB jobs, then measures its memory use and its restart
+ * time after kill -9.
  */
 final class BacklogBench {
   private static final int JOBS = 200_000;
@@ -57,7 +58,7 @@ final class BacklogBench {
         () -> {
           byte[] word = new byte[LENGTH / 2];
           for (int i = 0; i < jobs / CLIENTS; i++) {
-            // No two alike: the journal would keep those once.
+            // Use unique commands, because the journal would deduplicate identical ones.
             ThreadLocalRandom.current().nextBytes(word);
             List<String> command = List.of("echo", HexFormat.of().formatHex(word));
             one.post("alpha", "jobs", Map.of("command", command, "cwd", "/", "hold", true));

@@ -10,17 +10,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Twelve bodies of unequal length, all started on one of four nodes: how long until the last has
- * ended, beside the least that is possible when work can be divided at will, beside the same under
- * the policy {@code static}, and beside Slurm's queue on four machines of the same share, in turns.
- * Then how soon a node that comes up has its part. See {@link CpuShareProgram} for the machines.
+ * Measures the makespan of twelve tasks of unequal length that all start on one of four nodes. The
+ * baselines are the lower bound for freely divisible work, the {@code static} policy, and Slurm on
+ * four equivalent machines, in alternating runs. Also measures how soon a joining node gets its
+ * share of the tasks. {@link CpuShareProgram} emulates the machines.
  */
 final class BalanceBench {
   /**
-   * In seconds of one machine; a quarter of their sum is the bound, 72 s. Who shares alike can come
-   * near it, since no body is much longer than the next: a single long one would run on alone. Nine
-   * JVMs start for the first moves. On four machines each would start its own; here two cores start
-   * all of them, in seconds that should be few beside the rest.
+   * Task durations on one unshared machine. A quarter of their sum, 72 s, is the lower bound. Equal
+   * sharing can approach that bound because no task is much longer than the next. The durations
+   * also dwarf the startup of nine JVMs for the first migrations, which here share two cores.
    */
   private static final List<Double> SECONDS =
       List.of(21.0, 30.0, 12.0, 33.0, 24.0, 9.0, 36.0, 18.0, 30.0, 15.0, 33.0, 27.0);
@@ -29,7 +28,7 @@ final class BalanceBench {
   private static final double WITHIN = 1.15;
   private static final double LONG_SECONDS = 600;
 
-  /** The load of a node on which hardly anything runs. */
+  /** A node with a load below this value counts as idle. */
   private static final double IDLE = 0.3;
 
   private final BenchCluster cluster;
@@ -42,7 +41,7 @@ final class BalanceBench {
     this.scale = scale;
   }
 
-  /** The nodes are the bench's own: one core, sixteen slots, speed 1 each. */
+  /** Runs on a dedicated cluster whose nodes each have one core of speed 1 and sixteen slots. */
   static List<BenchResult> run(Path distribution, boolean quick) throws IOException {
     try (BenchCluster cluster = BenchCluster.ofOneCore(distribution, NODES)) {
       return new BalanceBench(cluster, distribution, quick ? 0.05 : 1).run(quick ? 1 : 2);
@@ -54,7 +53,7 @@ final class BalanceBench {
     Measurements still = new Measurements();
     Measurements queued = new Measurements();
     Measurements moves = new Measurements();
-    // A quick run shows that this bench works, not what others do, nor Slurm.
+    // A quick run only checks that the benchmark works, so it skips the baselines.
     Optional<SlurmCluster> slurm =
         rounds == 1
             ? Optional.empty()
@@ -64,7 +63,7 @@ final class BalanceBench {
         long before = moved();
         balanced.add(makespan("opportunity-cost"));
         moves.add((double) (moved() - before));
-        // It moves nothing, so it takes as long each time: four times the bound.
+        // The static policy never migrates and always takes four times the bound. Run it once.
         if (round == 0 && rounds > 1) {
           still.add(makespan("static"));
         }
@@ -105,7 +104,7 @@ final class BalanceBench {
     return figures;
   }
 
-  /** All moves of these nodes so far. */
+  /** Returns the number of successful migrations in the cluster so far. */
   private long moved() {
     long moved = 0;
     for (JsonNode move :
@@ -116,8 +115,8 @@ final class BalanceBench {
   }
 
   /**
-   * How long it takes when every body gets the same part of all machines, but none more than one of
-   * them: the best for whoever does not know the lengths and treats all alike.
+   * Returns the makespan if every task gets an equal share of the cluster, up to one machine. This
+   * is the best result for a scheduler that does not know the durations and treats tasks equally.
    */
   static double alike(List<Double> lengths) {
     List<Double> sorted = lengths.stream().sorted().toList();
@@ -143,8 +142,8 @@ final class BalanceBench {
     List<String> ids = submit(folder, lengths());
     awaitRunning(ids);
     if (scale == 1) {
-      // Starting twelve machines is work too, which all four nodes see here.
-      cluster.await("the others to be idle", () -> others.stream().allMatch(this::isIdle));
+      // Starting twelve JVMs raises the load of all four nodes, which share this machine.
+      cluster.await("the other nodes to be idle", () -> others.stream().allMatch(this::isIdle));
     }
     others.forEach(node -> cluster.shell.run("mosctl", "noblock", node));
     double seconds = untilAllEnd(cluster, folder, ids.size());
@@ -152,7 +151,7 @@ final class BalanceBench {
     return seconds;
   }
 
-  /** Opens the gate and waits for all. */
+  /** Releases the tasks and returns the seconds until all have finished. */
   static double untilAllEnd(BenchCluster cluster, Path folder, int bodies) throws IOException {
     Files.writeString(folder.resolve("go"), "");
     long begin = System.nanoTime();
@@ -160,7 +159,9 @@ final class BalanceBench {
     return (System.nanoTime() - begin) / 1e9;
   }
 
-  /** Twelve long bodies on three nodes; the fourth comes up. */
+  /**
+   * Runs twelve long tasks on three nodes, and returns the seconds a fourth needs to get its share.
+   */
   private double joins() throws IOException {
     cluster.shell.run("tune", "--set", "policy=opportunity-cost");
     String last = cluster.names().getLast();
@@ -176,7 +177,7 @@ final class BalanceBench {
         () ->
             cluster.names().subList(0, NODES - 1).stream()
                 .allMatch(node -> files(on.resolve(node)) == 4));
-    BenchCluster.pause(6_000); // what has just arrived may not go on before its residency
+    BenchCluster.pause(6_000); // wait out the residency of newly arrived tasks
     Thread starter = Thread.ofVirtual().start(() -> cluster.shell.run("mosixd", "start"));
     cluster.await("the node to be up", () -> isUp(last));
     long begin = System.nanoTime();

@@ -16,9 +16,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Runs benchmarks by name, all of them without one, and prints a table; the same as JSON goes to a
- * file. Exits with 0 when all were measured, whether or not the aims were met: a machine that is
- * shared says little about them.
+ * Runs the named benchmarks, or all by default, prints a table and writes the results as JSON.
+ * Exits with 0 if every benchmark completed, even if targets were missed, because timings on a
+ * shared machine are unreliable.
  */
 public final class Bench {
   private interface Measurement {
@@ -28,7 +28,7 @@ public final class Bench {
   private final Path distribution;
   private final Path output;
 
-  /** Three nodes for all that want them; null until somebody does. */
+  /** The three-node cluster shared by the benchmarks, or null until first used. */
   private BenchCluster cluster;
 
   private int moves = Integer.MAX_VALUE;
@@ -61,7 +61,7 @@ public final class Bench {
     System.exit(bench.measure(all, names.isEmpty() ? all.keySet() : names, quick) ? 0 : 1);
   }
 
-  /** Whether all could be measured. */
+  /** Runs the named benchmarks and returns true if all of them completed. */
   private boolean measure(Map<String, Measurement> all, Collection<String> names, boolean quick)
       throws IOException {
     List<BenchResult> figures = new ArrayList<>();

@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** Nodes of the distribution on this machine, with key and data of their own; ends with them. */
+/**
+ * A local cluster started from the distribution, with its own key and data. Closing it stops the
+ * nodes and deletes their files.
+ */
 final class BenchCluster implements AutoCloseable {
   private static final long PATIENCE_NANOS = 300_000_000_000L;
 
@@ -31,21 +34,21 @@ final class BenchCluster implements AutoCloseable {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   final Shell shell;
 
-  /** From the command that starts them until it has ended: all are ready. */
+  /** The duration of the start command, which returns when all nodes are ready. */
   final double startMillis;
 
-  /** Processor time of each node until then. */
+  /** The CPU time that each daemon used during startup. */
   final List<Double> startCosts;
 
-  /** Who interrupts the bench leaves no nodes behind. */
+  /** Stops the nodes even if the benchmark is interrupted. */
   private final CleanUp cleanUp;
 
-  /** Starts so many, 1 to 4, and waits until they are ready. */
+  /** Starts 1 to 4 nodes and waits until they are ready. */
   BenchCluster(Path distribution, int nodes) throws IOException {
     this(distribution, nodes, Map.of());
   }
 
-  /** The same; each counts as a machine with one core of speed 1 and takes sixteen processes. */
+  /** Starts nodes that each report one core of speed 1 and have sixteen slots. */
   static BenchCluster ofOneCore(Path distribution, int nodes) throws IOException {
     return new BenchCluster(
         distribution, nodes, Map.of("MOSD_LOAD_CORES", "1", "MOSD_SPEED", "1", "MOSD_SLOTS", "16"));
@@ -67,7 +70,7 @@ final class BenchCluster implements AutoCloseable {
         daemons().stream().map(daemon -> ProcessUsage.processorMillis(List.of(daemon))).toList();
   }
 
-  /** A folder that ends with the cluster. */
+  /** Returns a temporary directory that is deleted with the cluster. */
   Path directory() {
     return directory;
   }
@@ -76,19 +79,19 @@ final class BenchCluster implements AutoCloseable {
     return names;
   }
 
-  /** The daemons; what they have started is below them. */
+  /** Returns the daemon processes, without their descendants. */
   List<ProcessHandle> daemons() {
     return names.stream()
         .map(name -> ProcessHandle.of(note(name).path("pid").asLong()).orElseThrow())
         .toList();
   }
 
-  /** What that node answers. */
+  /** Sends a GET request to a node's API and returns the response body. */
   JsonNode get(String node, String path) {
     return send(HttpRequest.newBuilder(uri(node, path)).GET(), node);
   }
 
-  /** The same for a request with a body. */
+  /** Posts JSON to a node's API and returns the response body. */
   JsonNode post(String node, String path, Object body) {
     return send(
         HttpRequest.newBuilder(uri(node, path))
@@ -97,7 +100,7 @@ final class BenchCluster implements AutoCloseable {
         node);
   }
 
-  /** Waits, asking now and then. */
+  /** Polls until the condition holds, or fails on timeout. */
   void await(String what, BooleanSupplier condition) {
     long deadline = System.nanoTime() + PATIENCE_NANOS;
     while (!condition.getAsBoolean()) {
@@ -108,10 +111,9 @@ final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Lets time pass. */
   static void pause(long millis) {
     try {
-      // sleeps because what is awaited is time itself, or another process that tells nobody
+      // sleeps because callers either wait for time to pass or poll another process
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,29 +1,29 @@
 package dev.mosey.bench;
 
 /**
- * One line of the result.
+ * One row of the benchmark results.
  *
- * @param bench which benchmark
- * @param name what was measured
- * @param value in that unit
- * @param unit {@code ms}, {@code /s}, {@code MiB}, {@code %}
- * @param aim what it should be, with {@code <} or {@code >}; null for a figure that stands beside
- *     another, as a floor
- * @param samples how many measurements it comes from
+ * @param bench the name of the benchmark
+ * @param name the measured quantity
+ * @param value the measured value
+ * @param unit for example {@code ms}, {@code /s}, {@code MiB} or {@code %}
+ * @param aim the target, starting with {@code <} or {@code >}; null for a value that is reported
+ *     only for comparison
+ * @param samples the number of measurements
  */
 public record BenchResult(
     String bench, String name, double value, String unit, String aim, int samples) {
-  /** Of what is not on this machine; the name says why. */
+  /** Returns a placeholder for a measurement that is unavailable. The name gives the reason. */
   static BenchResult absent(String bench, String name) {
     return new BenchResult(bench, name, Double.NaN, "", null, 0);
   }
 
-  /** Whether it could not be measured here. */
+  /** True if the value could not be measured on this machine. */
   boolean isAbsent() {
     return Double.isNaN(value);
   }
 
-  /** Whether the aim is met; also when there is none. */
+  /** True if the target is met or there is no target. */
   public boolean met() {
     if (aim == null) {
       return true;

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Thirty daemons started at once on this machine: how long until they are one cluster, and whether
- * they stay one. It reads their logs, for questions would be more work for them.
+ * Starts thirty local daemons at once, measures how long they take to form one cluster, and checks
+ * that the cluster stays intact. Reads their logs, because API requests would add load.
  */
 final class ClusterFormationBench implements AutoCloseable {
   private static final int NODES = 30;
@@ -27,7 +27,7 @@ final class ClusterFormationBench implements AutoCloseable {
   private final List<String> names = new ArrayList<>();
   private final List<Process> daemons = new CopyOnWriteArrayList<>();
 
-  /** Who interrupts the bench leaves no nodes behind. */
+  /** Stops the nodes even if the benchmark is interrupted. */
   private final CleanUp cleanUp;
 
   private ClusterFormationBench() throws IOException {
@@ -73,7 +73,7 @@ final class ClusterFormationBench implements AutoCloseable {
     }
   }
 
-  /** Whether the last that each has said of the members is that all are there and answer. */
+  /** True if each daemon's latest membership log line lists all nodes as reachable members. */
   private boolean isOneCluster() {
     if (!daemons.stream().allMatch(Process::isAlive)) {
       throw new DemoFailure("a daemon exited");

@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How long what is typed takes, from the start of the tool's process to its end: {@code mosq list},
- * {@code mosq submit}, {@code mosrun true}; beside {@code true}, Slurm's {@code squeue} and {@code
- * srun true}, and task-spooler's {@code tsp -l}, in turns. How many a shell's loop submits. And how
- * much goes through {@code mosrun cat} on another node, beside the same pipe without it.
+ * Measures the latency of {@code mosq list}, {@code mosq submit} and {@code mosrun true} from
+ * process start to exit. The baselines, in interleaved runs, are {@code true}, Slurm's {@code
+ * squeue} and {@code srun true}, and task-spooler's {@code tsp -l}. Also measures the submit rate
+ * of a shell loop, and the throughput of a remote {@code mosrun cat} against a local pipe.
  */
 final class CommandLatencyBench {
   private static final int TURNS = 100;
@@ -29,7 +29,7 @@ final class CommandLatencyBench {
   private static final double MILLIS = 1e6;
   private static final String NAME = "typed";
 
-  /** What is typed, and what it should take; null for what stands beside. */
+  /** A command and its latency target, which is null for comparison values. */
   private record Typed(ProcessBuilder process, String aim) {}
 
   private CommandLatencyBench() {}
@@ -37,7 +37,7 @@ final class CommandLatencyBench {
   static List<BenchResult> run(BenchCluster cluster, boolean quick)
       throws IOException, InterruptedException {
     List<BenchResult> figures = new ArrayList<>();
-    // Starting Slurm takes longer than a quick run may.
+    // Slurm starts too slowly for a quick run.
     Optional<SlurmCluster> slurm =
         quick
             ? Optional.empty()
@@ -69,7 +69,7 @@ final class CommandLatencyBench {
     return figures;
   }
 
-  /** How many a shell submits that does nothing else, while they run; beside what it spawns. */
+  /** Measures the submit rate of a shell loop while the jobs run, against its plain spawn rate. */
   private static List<BenchResult> loops(BenchCluster cluster, boolean quick)
       throws IOException, InterruptedException {
     int count = quick ? QUICK_TURNS : TURNS * LOOPS;
@@ -131,13 +131,13 @@ final class CommandLatencyBench {
     return millis;
   }
 
-  /** A gigabyte of zeros through a program on another node, and through one that is here. */
+  /** Pipes a gigabyte of zeros through a remote program and through a local one. */
   private static List<BenchResult> pipes(BenchCluster cluster, boolean quick)
       throws IOException, InterruptedException {
     long bytes = quick ? QUICK_PIPE_BYTES : PIPE_BYTES;
     Map<String, String> ways = new LinkedHashMap<>();
     ways.put("a | mosrun -r beta cat | c", "mosrun -r beta cat");
-    // Who may come again has no pipes of its own: what goes through them goes from node to node.
+    // A detachable run does not use the caller's pipes directly, so the data crosses the network.
     ways.put("as between machines: a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
     ways.put("baseline: a | cat | c", "cat");
     Map<String, Measurements> rates = new LinkedHashMap<>();
@@ -159,7 +159,7 @@ final class CommandLatencyBench {
 
   private static double rate(ProcessBuilder builder, long bytes)
       throws IOException, InterruptedException {
-    // Who may be left says on its standard error by which name to come again.
+    // A detachable run prints the id for reattaching on standard error.
     Path said = Files.createTempFile("mosey-bench-", ".err");
     long begun = System.nanoTime();
     Process process =

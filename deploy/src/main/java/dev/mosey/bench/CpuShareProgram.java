@@ -13,27 +13,28 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Computes for so many seconds of a small machine: one with a fixed share of a real core, which all
- * bodies there have between them. Each counts the others by the files that they keep in the
- * machine's folder and burns its part of the share in every tenth of a second; what counts as done
- * is processor time really used. So four machines fit on two cores with room for their daemons, and
- * a machine with three bodies is three times as slow as one with a single body. Arguments: folder
- * that all share, name, seconds. It begins when the folder has a file {@code go}.
+ * A CPU-bound task on an emulated slow machine, whose tasks split a fixed fraction of a real core.
+ * Each task counts the marker files in its machine's directory and burns its share of CPU time
+ * every 100 ms. Only CPU time actually used counts as progress. Four such machines and their
+ * daemons fit on two cores, and three tasks on one machine each run at a third of the speed.
+ *
+ * <p>Arguments: the shared directory, the task name, and the duration in seconds. Work starts when
+ * the file {@code go} appears in the directory.
  */
 public final class CpuShareProgram implements Program<CpuShareProgram.State> {
-  /** Of a real core, for each machine. */
+  /** The fraction of a real core that each emulated machine gets. */
   static final double CORE_SHARE = 0.15;
 
   private static final long PERIOD_NANOS = 100_000_000;
   private static final long GATE_NANOS = 20_000_000;
 
   /**
-   * How far it is.
+   * The progress of a task.
    *
-   * @param folder shared
-   * @param name its own
-   * @param host where it computed last; empty before
-   * @param leftNanos of processor time
+   * @param folder the directory shared by all tasks
+   * @param name the task name
+   * @param host the host of the previous step; initially empty
+   * @param leftNanos the remaining CPU time
    */
   public record State(String folder, String name, String host, long leftNanos) {}
 
@@ -62,7 +63,7 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
     }
   }
 
-  /** The same work where no such program can be given away: the last argument is the machine. */
+  /** Runs the same work as a plain process, for Slurm. The last argument names the machine. */
   public static void main(String[] arguments) throws IOException {
     State state = first(List.of(arguments));
     while (state.leftNanos() > 0) {
@@ -100,7 +101,7 @@ public final class CpuShareProgram implements Program<CpuShareProgram.State> {
     return new State(state.folder(), state.name(), host, left);
   }
 
-  /** Computes for so long, by the processor time of this thread; returns what it took. */
+  /** Spins for the given thread CPU time and returns the CPU time actually used. */
   private static long burn(long nanos) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     long start = threads.getCurrentThreadCpuTime();

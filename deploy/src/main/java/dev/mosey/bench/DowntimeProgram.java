@@ -8,20 +8,22 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Carries a load of so many bytes and says after each move how long it stood still: from the end of
- * its last step at the source to the begin of its first step at the target, by the clock that all
- * programs of one machine share. Arguments: bytes, moves after which it ends.
+ * Holds a payload of a given size and prints the downtime after each migration. Downtime runs from
+ * the end of the last step on the source to the start of the first step on the target, so both must
+ * share one machine's clock.
+ *
+ * <p>Arguments: the payload size in bytes, and the number of migrations after which to exit.
  */
 public final class DowntimeProgram implements Program<DowntimeProgram.State> {
   private static final long STEP_NANOS = 500_000;
 
   /**
-   * What it carries.
+   * The state that migrates.
    *
-   * @param lastNanos when the last step ended
-   * @param incarnation of the last step
-   * @param left moves to come
-   * @param load bytes that don't compress
+   * @param lastNanos the end time of the previous step
+   * @param incarnation the attempt that ran the previous step
+   * @param left the number of remaining migrations
+   * @param load the incompressible payload
    */
   public record State(long lastNanos, int incarnation, int left, byte[] load) {}
 

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runs the same work on the home's disk, through Mosey's mount on another machine, and through
- * sshfs over ssh, in turns. Each piece of work times itself.
+ * Runs the same file operations on the home's disk, through Mosey's mount on another machine, and
+ * through sshfs, in interleaved runs. Each script times itself.
  */
 final class FilesBench implements AutoCloseable {
   private static final String NAME = "files";
@@ -30,10 +30,10 @@ final class FilesBench implements AutoCloseable {
   private static final List<String> MACHINES = List.of("alpha", "beta");
   private static final String LOOPBACK = "127.0.0.1";
 
-  /** Both peers reach the home under this address, at which only the proxy listens. */
+  /** Mosey and sshfs both reach the home at this address, on which only the delay proxy listens. */
   private static final String DELAYED = "127.0.0.2";
 
-  /** Keeps the work apart from the start of its task, which has its own row. */
+  /** Separates the timed command from task startup, which is measured separately. */
   private static final String SETTLE = "sleep 0.3\n";
 
   /**

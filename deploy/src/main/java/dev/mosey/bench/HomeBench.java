@@ -49,8 +49,8 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.LoggerFactory;
 
 /**
- * How fast a home acknowledges submits, each after its sync: one at a time, and with many in
- * flight. The disk's own sync, in the same minute and folder, stands beside it.
+ * Measures how fast a home durably acknowledges submissions, both one at a time and with many in
+ * flight. The baseline is the disk's sync latency in the same directory at the same time.
  */
 final class HomeBench {
   private static final int ROUNDS = 5;
@@ -68,7 +68,7 @@ final class HomeBench {
   }
 
   static List<BenchResult> run(Path place, boolean quick) throws Exception {
-    // By one thread, before several ask at once.
+    // Initialize logging before several threads race to do so.
     LoggerFactory.getILoggerFactory();
     Path directory = Files.createTempDirectory(Files.createDirectories(place), "home-");
     Duration each = quick ? Duration.ofMillis(400) : Duration.ofSeconds(3);
@@ -81,7 +81,7 @@ final class HomeBench {
         Duration row = quick ? Duration.ofMillis(100) : Duration.ofMillis(300);
         List<StoreBench.Row> rows = new StoreBench(directory.resolve("disk" + round), row).run();
         disk.add(rows.getFirst().medianMicros() / 1e3);
-        // New books in each round: they keep what they have taken, and it has a bound.
+        // Use a new store in each round, because a home limits the number of jobs.
         try (NodeStore store = store(directory.resolve("data" + round))) {
           HomeBench bench = new HomeBench(start(store));
           bench.many(each.dividedBy(3));
@@ -125,7 +125,7 @@ final class HomeBench {
 
           @Override
           public void send(NodeName to, WireMessage message) {
-            // Nothing runs anywhere.
+            // The benchmark runs no tasks, so messages are dropped.
           }
         };
     HomeDependencies parts =
@@ -175,7 +175,7 @@ final class HomeBench {
     return system;
   }
 
-  /** Submits so many, each with arguments of its own of this length. */
+  /** Submits {@code count} jobs, each with a distinct argument of the given length. */
   void submit(int count, int length) throws InterruptedException {
     Semaphore free = new Semaphore(IN_FLIGHT);
     for (int i = 0; i < count; i++) {
@@ -193,7 +193,7 @@ final class HomeBench {
         .toCompletableFuture();
   }
 
-  /** Median of milliseconds. */
+  /** Returns the median latency of sequential submissions, in milliseconds. */
   private double lone(Duration duration) {
     Measurements samples = new Measurements();
     long end = System.nanoTime() + duration.toNanos();
@@ -205,7 +205,7 @@ final class HomeBench {
     return samples.median();
   }
 
-  /** Acknowledged in a second. */
+  /** Returns the number of concurrent submissions acknowledged per second. */
   private double many(Duration duration) throws InterruptedException {
     Semaphore free = new Semaphore(IN_FLIGHT);
     AtomicLong accepted = new AtomicLong();

@@ -2,7 +2,7 @@ package dev.mosey.bench;
 
 import java.util.List;
 
-/** What a node costs that only starts and has nothing to do: one of three, its keeper included. */
+/** Measures the startup and idle cost per node, including its keeper, in a three-node cluster. */
 final class IdleBench {
   private static final long SETTLING_MILLIS = 30_000;
   private static final long MILLIS = 60_000;

@@ -10,7 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** How long {@code mosq list} takes at a home to which others submit all the time. */
+/** Measures the latency of {@code mosq list} on a home under a steady stream of submissions. */
 final class ListBench {
   private static final int WANTED_RATE = 500;
   private static final int CLIENTS = 8;
@@ -41,7 +41,7 @@ final class ListBench {
     for (Future<?> client : clients) {
       client.get();
     }
-    // The next benchmark has these nodes too, and may wait for an empty queue.
+    // The next benchmark reuses this cluster and may wait for an empty queue.
     cluster.shell.run("mosq", "cancel", "--yes", "all");
     int count = lists.count();
     return List.of(
@@ -51,7 +51,7 @@ final class ListBench {
         new BenchResult("list", "mosq list, p95", lists.quantile(0.95), "ms", null, count));
   }
 
-  /** All clients together keep to the rate. */
+  /** Submits jobs until stopped. The shared counter paces all clients to the target rate. */
   private static void submit(
       BenchCluster cluster, long begun, AtomicInteger submitted, AtomicBoolean over) {
     Map<String, Object> job = Map.of("command", List.of("true"), "cwd", "/", "hold", true);

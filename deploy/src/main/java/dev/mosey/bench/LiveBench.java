@@ -12,13 +12,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * How long a program that knows nothing of it stands still when it moves, beside the same program
- * that is packed and brought back by hand, in its place, by CRIU and what belongs to it. It changes
- * 2 % of its memory a second.
+ * Measures the live-migration downtime of an unmodified program that dirties 2 % of its memory per
+ * second. The baseline checkpoints and restores the same program in place, using only CRIU and
+ * Mosey's native helpers.
  */
 final class LiveBench {
   private record Size(String name, int mebibytes, int moves, int quickMoves) {
-    /** Until it has its memory. */
+    /** Returns the time that the program needs to allocate its memory. */
     int beginSeconds() {
       return mebibytes / 100;
     }
@@ -34,7 +34,7 @@ final class LiveBench {
   private static final int QUICK_STARTS = 5;
   private static final int WARMING = 10;
 
-  /** Says, in microseconds, when it stood still for longer than a busy machine lets it. */
+  /** A Perl program that prints, in microseconds, each pause too long to be scheduling noise. */
   private static final String PROGRAM =
       """
       use Time::HiRes "time"; $| = 1;
@@ -49,8 +49,8 @@ final class LiveBench {
       """;
 
   /**
-   * Moves it within its place once for each line that it reads, and answers with one. Arguments:
-   * folder of programs, own folder, the program.
+   * Checkpoints and restores a program in place for each input line, and replies with a line.
+   * Arguments: the directory of the native helpers, a working directory, and the command.
    */
   private static final String BY_HAND =
       """
@@ -76,7 +76,7 @@ final class LiveBench {
 
   private LiveBench() {}
 
-  /** Moves programs of all sizes. */
+  /** Measures the start overhead, and the downtime for each memory size. */
   static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick, int most)
       throws IOException {
     if (!cluster.get("alpha", "nodes/alpha").path("labels").toString().contains("\"live\"")) {
@@ -90,7 +90,7 @@ final class LiveBench {
     return figures;
   }
 
-  /** One here, one there, so that both meet the same machine. */
+  /** Alternates baseline restores with migrations, so that both see the same machine load. */
   private static List<BenchResult> moves(
       BenchCluster cluster, Path distribution, Size size, int moves) throws IOException {
     Path own = Files.createTempDirectory(cluster.directory(), "by-hand-");
@@ -135,7 +135,7 @@ final class LiveBench {
     return List.of("perl", "-e", PROGRAM, Integer.toString(size.mebibytes));
   }
 
-  /** What it costs a command to be started so that it can move, beside one that can't, in turn. */
+  /** Measures the start latency that {@code --move live} adds, in alternating runs. */
   private static List<BenchResult> starts(BenchCluster cluster, int pairs) {
     Measurements live = new Measurements();
     Measurements plain = new Measurements();
@@ -155,7 +155,7 @@ final class LiveBench {
         new BenchResult("live", "added start latency, p50", more, "ms", "< 10", pairs));
   }
 
-  /** As many as there were moves: the rest is the machine's. */
+  /** Returns the longest pauses, one per migration. Shorter pauses are scheduling noise. */
   private static Measurements longest(String said, int moves) {
     List<Long> gaps = said.lines().map(Long::parseLong).sorted(Comparator.reverseOrder()).toList();
     if (gaps.size() < moves) {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Measurements of one thing. Not for use by several threads. */
+/** Collects samples of one quantity. Not thread-safe. */
 final class Measurements {
   private final List<Double> values = new ArrayList<>();
 
@@ -21,9 +21,9 @@ final class Measurements {
   }
 
   /**
-   * The value below which that share of the measurements lies.
+   * Returns the value below which the given fraction of the samples lies.
    *
-   * @throws IllegalStateException when nothing was measured
+   * @throws IllegalStateException if there are no samples
    */
   double quantile(double share) {
     if (values.isEmpty()) {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How long a running program stands still when it moves, by the size of its image. */
+/** Measures the migration downtime of a Java program for several image sizes. */
 final class MigrationBench {
   private record Size(String name, int bytes, int aimMillis, int moves, int quickMoves) {}
 
@@ -16,7 +16,7 @@ final class MigrationBench {
           new Size("1 MiB", 1 << 20, 50, 300, 2),
           new Size("64 MiB", 64 << 20, 500, 300, 1));
 
-  /** Moves before the first that counts: both nodes have met the program then. */
+  /** Unmeasured initial migrations, after which both nodes have loaded the program. */
   private static final int WARMING = 4;
 
   private static final int QUICK_WARMING = 1;
@@ -24,9 +24,9 @@ final class MigrationBench {
   private MigrationBench() {}
 
   /**
-   * Moves programs of all sizes.
+   * Measures the downtime for each image size.
    *
-   * @param most of each size; fewer moves than the 300 that the aims mean save time
+   * @param most the maximum number of migrations per size; the targets assume 300
    */
   static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick, int most) {
     List<BenchResult> figures = new ArrayList<>();
@@ -57,7 +57,7 @@ final class MigrationBench {
                 DowntimeProgram.class.getName(),
                 "--",
                 Integer.toString(size.bytes),
-                // It ends by its last move: then the one that asked would hear of no process.
+                // One extra, so that the program does not exit during the last migrate command.
                 Integer.toString(all + 1))
             .strip();
     cluster.await(

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How much goes through a program on another machine: {@code a | mosrun -r beta cat | c}, in turns
- * with {@code a | ssh beta cat | c}. Two networks on this machine stand for two machines.
+ * Compares the throughput of {@code a | mosrun -r beta cat | c} and {@code a | ssh beta cat | c} in
+ * alternating runs. Two network namespaces emulate two machines.
  */
 final class PipeBench implements AutoCloseable {
   private static final String NAME = "pipe";
@@ -56,7 +56,7 @@ final class PipeBench implements AutoCloseable {
     String invitation = type("alpha", "moskey invite -o quiet").strip();
     type("beta", "moskey join --name beta " + invitation);
     Map<String, String> ways = new LinkedHashMap<>();
-    // Who may come again has no pipes of its own: what goes through them goes from node to node.
+    // A detachable run does not use the caller's pipes directly, so the data crosses the network.
     ways.put("a | mosrun -r beta cat | c", "mosrun --detach -r beta cat");
     Optional<String> ssh = ssh();
     ssh.ifPresent(command -> ways.put("baseline: a | ssh beta cat | c", command + " cat"));
@@ -93,7 +93,7 @@ final class PipeBench implements AutoCloseable {
     return figures;
   }
 
-  /** A server with keys of its own on beta; what is typed on alpha to run a program there. */
+  /** Starts sshd on beta and returns the ssh command for it, or empty if sshd is not installed. */
   private Optional<String> ssh() throws IOException {
     if (!Files.isExecutable(SshServer.PROGRAM)) {
       return Optional.empty();
@@ -103,7 +103,7 @@ final class PipeBench implements AutoCloseable {
         "ssh " + SshServer.clientOptions(directory, SSH_PORT) + " " + networks.address("beta"));
   }
 
-  /** Types a line on a machine; returns what it prints. */
+  /** Runs a shell script on a machine and returns its standard output. */
   private String type(String machine, String line) throws IOException {
     Shell shell = shells.get(machine);
     if (shell == null) {

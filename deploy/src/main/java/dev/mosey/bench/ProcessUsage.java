@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What processes use, by /proc. */
+/** Reads the CPU and memory usage of process trees from /proc. */
 final class ProcessUsage {
-  /** The kernel counts processor time in hundredths of a second for programs. */
+  /** The kernel reports CPU time in ticks of 1/100 s (USER_HZ). */
   private static final double TICK_MILLIS = 10;
 
   private static final int USER_TIME = 11;
@@ -17,12 +17,12 @@ final class ProcessUsage {
 
   private ProcessUsage() {}
 
-  /** Processor time of these, of all below them, and of those that they have waited for. */
+  /** Returns the CPU time of the processes, their descendants and their reaped children. */
   static double processorMillis(List<ProcessHandle> roots) {
     return tree(roots).mapToDouble(ProcessUsage::ticks).sum() * TICK_MILLIS;
   }
 
-  /** Resident memory of these and of all below them. */
+  /** Returns the resident memory of the processes and their descendants. */
   static double residentMebibytes(List<ProcessHandle> roots) {
     return tree(roots).mapToDouble(ProcessUsage::resident).sum() / 1024;
   }

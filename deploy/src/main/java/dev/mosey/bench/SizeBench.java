@@ -11,8 +11,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
- * What waiting jobs of 2 KB cost their home: how long it takes to open them, and the heap that they
- * have then. Ten times as many are to cost ten times as much, and no more.
+ * Measures a home's startup time and heap usage with pending jobs of 2 KB. Both should grow at most
+ * linearly with the number of jobs.
  */
 final class SizeBench {
   private static final int FEW = 2_000;
@@ -20,7 +20,7 @@ final class SizeBench {
   private static final int TIMES = 10;
   private static final int LENGTH = 2_000;
 
-  /** What so many jobs cost. */
+  /** The time to open the job records, and the heap that they occupy. */
   private record Cost(double millis, double mebibytes) {}
 
   private SizeBench() {}

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The same work by the same commands under Slurm and under Mosey, in turns: twelve scripts, and the
- * pipelines of a makefile and of Snakemake. What comes of it is compared line by line: results,
- * output, states and exit codes. See {@code slurm.sh}.
+ * Runs the same commands alternately under Slurm and Mosey: twelve scripts, a make pipeline and a
+ * Snakemake pipeline. Compares results, output, states and exit codes line by line. See {@code
+ * slurm.sh}.
  */
 final class SlurmBench {
   private static final String NAME = "slurm";
@@ -45,7 +45,7 @@ final class SlurmBench {
   static List<BenchResult> run(BenchCluster cluster, Path distribution, boolean quick)
       throws IOException, InterruptedException {
     SlurmBench bench = new SlurmBench(cluster, distribution);
-    // Starting Slurm takes longer than a quick run may.
+    // Slurm starts too slowly for a quick run.
     Optional<SlurmCluster> slurm =
         quick
             ? Optional.empty()
@@ -97,7 +97,7 @@ final class SlurmBench {
     return builder.redirectInput(Path.of("/dev/null").toFile());
   }
 
-  /** What it prints, in a folder of its own. */
+  /** Runs the script in a new directory, records its duration and returns its output lines. */
   private List<String> timed(String who, Map<String, Measurements> times, ProcessBuilder builder)
       throws IOException, InterruptedException {
     Path folder = Files.createTempDirectory(cluster.directory(), "work-");

@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Slurm on loopback with a private munge daemon: one controller and so many nodes, told to look for
- * work at once. Needs root and the programs; everything is in one folder, and ends with {@link
- * #close}.
+ * A Slurm cluster on loopback with a private munge daemon, configured to schedule without delay.
+ * Requires root and a Slurm installation. All files are in one directory, and {@link #close} stops
+ * the daemons.
  */
 final class SlurmCluster {
   private static final List<String> PROGRAMS = List.of("munged", "slurmctld", "slurmd", "sbatch");
@@ -37,7 +37,7 @@ final class SlurmCluster {
     this.cleanUp = new CleanUp(this::end);
   }
 
-  /** Why it can't be run here, in a few words; null when it can. */
+  /** Returns the reason why Slurm cannot run here, or null if it can. */
   static String missing() {
     for (String program : PROGRAMS) {
       if (FOLDERS.stream().noneMatch(place -> Files.isExecutable(Path.of(place, program)))) {
@@ -47,7 +47,7 @@ final class SlurmCluster {
     return "root".equals(System.getProperty("user.name")) ? null : "needs root";
   }
 
-  /** Starts it, with so many cores for each node; empty where it can't be run. */
+  /** Starts a cluster with the given cores per node, or returns empty if Slurm is unavailable. */
   static Optional<SlurmCluster> start(Path folder, int nodes, int cores) throws IOException {
     if (missing() != null) {
       return Optional.empty();
@@ -66,7 +66,7 @@ final class SlurmCluster {
     for (String name : List.of("munge", "state", "spool")) {
       Files.createDirectories(folder.resolve(name));
     }
-    // Munge refuses what others could write; the state of a bench is not worth more.
+    // Munge rejects directories that others can write. The benchmark's files need not be private.
     Path temporary = Path.of("/tmp");
     for (Path open = folder;
         open.startsWith(temporary) && !open.equals(temporary);
@@ -98,7 +98,7 @@ final class SlurmCluster {
       daemon("slurmd-" + node, "slurmd", "-D", "-N", "n" + node);
     }
     await(
-        "its nodes",
+        "the Slurm nodes",
         () -> say("sinfo", "-h", "-N", "-o", "%t").lines().filter("idle"::equals).count() == nodes);
   }
 
@@ -137,7 +137,7 @@ final class SlurmCluster {
         .formatted(folder, port, nodes, port + 1, port + nodes, cores);
   }
 
-  /** The first of so many ports in a row that are free at this moment. */
+  /** Returns the first port of a range of consecutive ports that are currently free. */
   private static int freePorts(int count) throws IOException {
     for (int attempt = 0; attempt < 50; attempt++) {
       List<ServerSocket> sockets = new ArrayList<>();
@@ -149,7 +149,7 @@ final class SlurmCluster {
         }
         return first;
       } catch (IOException | IllegalArgumentException taken) {
-        // The next row.
+        // Try another range.
       } finally {
         for (ServerSocket socket : sockets) {
           socket.close();
@@ -159,7 +159,7 @@ final class SlurmCluster {
     throw new DemoFailure("no range of " + count + " free ports was found for Slurm");
   }
 
-  /** Queues bodies of these lengths on its idle nodes and waits for the last. */
+  /** Queues tasks of the given durations and returns the seconds until the last has finished. */
   double makespan(List<Double> seconds) throws IOException {
     Path bodies = Files.createTempDirectory(folder, "bodies-");
     Files.writeString(bodies.resolve("go"), "");
@@ -224,7 +224,7 @@ final class SlurmCluster {
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 
-  /** A command of it, to be started as it is typed. */
+  /** Returns a process builder for a command that uses this cluster. */
   ProcessBuilder typed(String... command) {
     return builder(command);
   }
@@ -244,7 +244,7 @@ final class SlurmCluster {
     return builder;
   }
 
-  /** Ends its jobs and daemons, and what they have started. */
+  /** Cancels all jobs and stops the daemons and their descendants. */
   void close() {
     cleanUp.close();
   }

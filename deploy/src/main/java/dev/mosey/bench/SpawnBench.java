@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How fast {@code /bin/true} is started and waited for, its output to pipes: by the keeper, by
- * {@code xargs -P2}, by ProcessBuilder on two threads, in turns.
+ * Measures the rate of spawning and reaping {@code /bin/true} with piped output. Compares the
+ * keeper, {@code xargs -P2} and ProcessBuilder on two threads, in interleaved runs.
  */
 final class SpawnBench {
   private static final int ROUNDS = 7;
@@ -143,7 +143,7 @@ final class SpawnBench {
     }
   }
 
-  /** Lets so many run at once. */
+  /** Limits the number of concurrent workloads and counts failures. */
   private static final class Ends implements WorkloadListener {
     private final Semaphore free;
     private final AtomicInteger failed = new AtomicInteger();

@@ -4,13 +4,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** An sshd with keys of its own, as the peer of a benchmark. */
+/** A private sshd with generated keys, used as a baseline in benchmarks. */
 final class SshServer {
   static final Path PROGRAM = Path.of("/usr/sbin/sshd");
 
   private SshServer() {}
 
-  /** Writes the settings, and returns the shell command that creates the keys and starts it. */
+  /**
+   * Writes the configuration and returns the shell command that creates the keys and starts sshd.
+   */
   static String prepare(Path directory, String address, int port) throws IOException {
     Files.createDirectories(Path.of("/run/sshd"));
     Files.writeString(

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How long a lone command waits on an idle cluster: from the moment at which the daemon has it to
- * the moment that the command itself sees on the clock.
+ * Measures the start latency of a single command on an idle cluster, from the daemon's acceptance
+ * to the time that the command itself reads from the clock.
  */
 final class StartBench {
   private static final int COUNT = 200;
@@ -57,12 +57,10 @@ final class StartBench {
             floor.count()));
   }
 
-  /**
-   * When a lone command was asked for, was taken by the daemon and began, in epoch milliseconds.
-   */
+  /** The times at which a command was requested, accepted and started, in epoch milliseconds. */
   record Start(double asked, double taken, double began) {}
 
-  /** Starts one that may move in that way, and waits for its end. */
+  /** Runs one command with the given migration mode and waits for it to finish. */
   static Start one(BenchCluster cluster, String move) {
     double asked = nowMillis();
     Map<String, Object> wish = Map.of("command", COMMAND, "cwd", "/", "move", move);
@@ -75,7 +73,7 @@ final class StartBench {
           return job[0].hasNonNull("ended");
         });
     double began = Long.parseLong(cluster.shell.run("mosq", "logs", id).strip()) / 1e6;
-    // The books' clock has whole milliseconds, rounded down: half of one is the mean error.
+    // Recorded times are truncated to milliseconds, so add the mean error.
     double taken = Instant.parse(job[0].path("submitted").asText()).toEpochMilli() + 0.5;
     return new Start(asked, taken, began);
   }

@@ -14,8 +14,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Commands that do nothing, over three nodes: as one array, and submitted one by one. {@code xargs
- * -P2} and, where it is installed, task-spooler take turns with them.
+ * Measures the throughput of no-op commands on three nodes, both as one array and as individual
+ * jobs. The baselines, in interleaved runs, are {@code xargs -P2} and task-spooler if installed.
  */
 final class ThroughputBench {
   private static final int ROUNDS = 5;
@@ -32,7 +32,7 @@ final class ThroughputBench {
   }
 
   private interface Way {
-    /** Runs so many; returns whose processor time is to be counted beside this JVM's children. */
+    /** Runs {@code count} no-op commands and waits for them. */
     void run(int count) throws Exception;
   }
 
@@ -88,7 +88,7 @@ final class ThroughputBench {
     return figures;
   }
 
-  /** Of the daemons with all below them, and of whatever this JVM has started and waited for. */
+  /** Returns the CPU time of the daemons' process trees and of this JVM's reaped children. */
   private double processorMillis() throws IOException {
     String stat = Files.readString(Path.of("/proc/self/stat"));
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
@@ -141,7 +141,7 @@ final class ThroughputBench {
     }
   }
 
-  /** A server of its own each time: waited for, its processor time counts. */
+  /** Starts a new task-spooler server for each run, so that its CPU time can be counted. */
   private void spooler(int count) throws IOException, InterruptedException {
     Path socket = cluster.directory().resolve("tsp-" + keys++);
     String script =

@@ -1,5 +1,5 @@
 /**
- * The benchmarks: what is promised in figures, measured on the built distribution, with what the
- * machine itself takes beside it.
+ * Benchmarks that measure the built distribution against its performance targets, with baselines
+ * from the same machine.
  */
 package dev.mosey.bench;

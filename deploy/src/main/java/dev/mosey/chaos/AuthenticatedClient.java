@@ -8,7 +8,7 @@ import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A client with the cluster's key, which the first node makes. */
+/** An HTTP client that uses the cluster key, which the first node creates. */
 final class AuthenticatedClient implements AutoCloseable {
   private static final Duration CONNECT = Duration.ofSeconds(2);
 
@@ -16,7 +16,7 @@ final class AuthenticatedClient implements AutoCloseable {
   private ClusterKey key;
   private HttpClient client;
 
-  /** With the key in this directory, which is read at first use. */
+  /** Reads the key from the given directory on first use. */
   AuthenticatedClient(Path keys) {
     this.keys = keys;
   }

@@ -39,8 +39,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Five nodes on this machine under work and under faults, and a judge at the end. Exits with 0 only
- * if no promise was broken; else what is needed to look into it is kept.
+ * Runs jobs on five local nodes while injecting faults, then checks the history. Exits with 0 only
+ * if no guarantee was violated. Otherwise the logs and journals are kept for debugging.
  */
 public final class Chaos {
   private static final List<String> NAMES = List.of("alpha", "beta", "gamma", "delta", "epsilon");
@@ -49,7 +49,7 @@ public final class Chaos {
   private static final int STUCK_SHOWN = 5;
   private static final int WIDTH = 100;
 
-  /** After the lease, until the last attempt is gone and the next is there. */
+  /** The time allowed after lease expiry to kill the old attempt and start the next. */
   private static final double TO_BEGIN_SECONDS = 3;
 
   private final ChaosOptions options;
@@ -97,7 +97,7 @@ public final class Chaos {
     List<String> lines = new ArrayList<>();
     lines.add("mosd.cluster.stable-after = 3s");
     lines.add("mosd.shutdown.drain = 5s");
-    // Here nodes die all the time, and no process is to blame.
+    // Injected node failures must not be blamed on tasks.
     lines.add("mosd.books { poison-after = 0, exclude.after = 0 }");
     lines.add("mosd.books.lease-min = 1s");
     lines.add("mosd.unsafe.disorder = 0.05");
@@ -114,7 +114,9 @@ public final class Chaos {
     return String.join("\n", lines) + "\n";
   }
 
-  /** The first argument is the distribution, the rest what was typed: {@link ChaosOptions}. */
+  /**
+   * Runs the test. The first argument is the distribution; see {@link ChaosOptions} for the rest.
+   */
   public static void main(String[] arguments) throws Exception {
     ChaosOptions options;
     try {
@@ -137,7 +139,7 @@ public final class Chaos {
     System.exit(kept ? 0 : 1);
   }
 
-  /** Whether each promise is missed when it is taken back. */
+  /** Disables each safety mechanism in turn. Returns true if the checker detects every case. */
   private static boolean proves(ChaosOptions options) throws Exception {
     boolean all = true;
     for (ChaosOptions.Without without : ChaosOptions.Without.values()) {
@@ -152,7 +154,7 @@ public final class Chaos {
     return all;
   }
 
-  /** What was found broken; nothing if the run itself has failed. */
+  /** Returns the violations found in one run, or empty if the run itself failed. */
   private static Optional<List<Broken>> play(ChaosOptions options) throws Exception {
     Path directory = Files.createTempDirectory("mosey-chaos-");
     Chaos chaos = new Chaos(options, directory);
@@ -164,7 +166,7 @@ public final class Chaos {
     } catch (DemoFailure e) {
       System.err.println("chaos: " + e.getMessage());
     } finally {
-      // What is broken on purpose need not be looked into.
+      // Deliberately provoked violations need no debugging.
       boolean done = broken.isPresent() && (broken.get().isEmpty() || options.without() != null);
       chaos.end(done);
       if (done) {
@@ -193,7 +195,7 @@ public final class Chaos {
     return new ChaosNode(name, url, command, place.data(), directory.resolve(name + ".log"));
   }
 
-  /** Every promise that was broken. */
+  /** Runs the jobs and faults, and returns all violations. */
   private List<Broken> run() throws Exception {
     say("seed " + options.seed() + ": starting " + nodes.size() + " nodes");
     EnumSet<FaultPlan.Needs> missing = EnumSet.of(FaultPlan.Needs.NETWORKS, FaultPlan.Needs.DISKS);
@@ -204,7 +206,8 @@ public final class Chaos {
     if (!ground.hasMachines()) {
       say("namespaces are unavailable here; the nodes share one machine's files");
     }
-    // The first makes the key that the others then have; none of them alone is a cluster.
+    // The first node creates the shared key. It cannot form a cluster alone, so wait only for the
+    // key.
     nodes.getFirst().start();
     Path token = directory.resolve("key/token");
     await("alpha has created the cluster key", UP_SECONDS_MOST, () -> Files.exists(token));
@@ -244,14 +247,14 @@ public final class Chaos {
     }
   }
 
-  /** What the cluster says of each job, once all have ended or none has for long. */
+  /** Polls until all jobs have finished or progress stalls, and returns their reported outcomes. */
   private Map<String, Said> settle() {
     Map<String, Said> said = new ConcurrentHashMap<>();
     List<Wanted> left = new ArrayList<>(crowd.wanted());
     long progress = System.nanoTime();
     while (!left.isEmpty() && System.nanoTime() - progress < SETTLE_SECONDS_MOST * 1_000_000_000L) {
       int before = left.size();
-      // Side by side: however many stand still, each is asked every few seconds.
+      // Query in parallel, so that stuck jobs do not delay the others.
       List<Future<?>> asking = new ArrayList<>();
       try (ExecutorService hands = Executors.newVirtualThreadPerTaskExecutor()) {
         for (Wanted each : left) {
@@ -266,7 +269,7 @@ public final class Chaos {
       }
       pause(left.isEmpty() ? 0 : 500);
     }
-    // For whoever looks into it: what the cluster knows of the first that stand still.
+    // Print the records of the first few stuck jobs for debugging.
     left.stream()
         .limit(STUCK_SHOWN)
         .flatMap(each -> doors.ask("GET", "jobs/" + each.id(), null, null).stream())
@@ -275,7 +278,7 @@ public final class Chaos {
   }
 
   private Optional<Said> said(String id) {
-    // Waits a little for one that runs, and for files that are on their way to their user.
+    // Wait briefly for a running job and for the delivery of its result files.
     Optional<FailoverClient.Answer> job =
         doors.ask("GET", "jobs/" + id + "/wait?timeout=5", null, null);
     Optional<FailoverClient.Answer> output = doors.ask("GET", "jobs/" + id + "/output", null, null);
@@ -286,7 +289,7 @@ public final class Chaos {
       return Optional.empty();
     }
     if (job.get().body().hasNonNull("frozen")) {
-      // Whoever froze it may have been too late with the other word.
+      // The client that froze the job may not have managed to thaw it.
       crowd.letGoOn(id);
     }
     JsonNode exit = job.get().body().path("exit").path("code");
@@ -347,8 +350,8 @@ public final class Chaos {
   }
 
   /**
-   * Names those that took longer than is promised of one fault, by the same clock as the faults and
-   * the witness' log: so one sees what else came in between.
+   * Prints the recoveries that exceeded the bound for a single fault. The times use the same clock
+   * as the fault and witness logs, so that overlapping faults can be identified.
    */
   private void late(Verdict verdict) {
     double most = recoverySeconds();
@@ -402,10 +405,9 @@ public final class Chaos {
     System.out.flush();
   }
 
-  /** Lets time pass. */
   static void pause(long millis) {
     try {
-      // sleeps because what is awaited is time itself, or other processes that tell nobody
+      // sleeps because callers either wait for time to pass or poll other processes
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

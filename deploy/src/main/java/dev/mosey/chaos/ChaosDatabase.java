@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A PostgreSQL server of the run's own, in which all homes have their books. It syncs, and it can
- * crash.
+ * A private PostgreSQL server that holds the job records of all homes. It runs with fsync enabled
+ * and can be crashed on demand.
  */
 final class ChaosDatabase implements AutoCloseable {
   private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
@@ -25,10 +25,10 @@ final class ChaosDatabase implements AutoCloseable {
   private final int port;
 
   /**
-   * Starts one.
+   * Initializes and starts a server.
    *
-   * @param directory which is made
-   * @param host the address of this machine at which the nodes reach it
+   * @param directory the directory to create for the server's files
+   * @param host the address at which the nodes reach this machine
    */
   ChaosDatabase(Path directory, String host) throws IOException {
     this.programs =
@@ -41,7 +41,7 @@ final class ChaosDatabase implements AutoCloseable {
     this.host = host;
     this.port = ChaosTestbed.freePorts(1).getFirst();
     if (SystemCommands.isRoot()) {
-      // The server refuses to run as root, and has to come to its files.
+      // PostgreSQL refuses to run as root, so the user nobody needs access to the files.
       must("chmod", "711", directory.getParent().toString());
       must("chown", "nobody", directory.toString());
     }
@@ -70,7 +70,7 @@ final class ChaosDatabase implements AutoCloseable {
     return directory.resolve("data").toString();
   }
 
-  /** What nodes write into their settings. */
+  /** Returns the settings that make a node use this database. */
   List<String> settings() {
     return List.of(
         "mosd.store.kind = postgresql",
@@ -78,7 +78,7 @@ final class ChaosDatabase implements AutoCloseable {
         "mosd.store.postgresql.connections = 6");
   }
 
-  /** Starts it after a crash. */
+  /** Starts the server, initially or after a crash. */
   void startAgain() {
     server(
         "pg_ctl",
@@ -93,7 +93,7 @@ final class ChaosDatabase implements AutoCloseable {
             .formatted(port, host, CONNECTIONS, directory));
   }
 
-  /** Ends it at once: nothing is written any more, every connection breaks. */
+  /** Stops the server immediately, without flushing, and breaks all connections. */
   void crash() {
     server("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data());
   }
@@ -136,7 +136,7 @@ final class ChaosDatabase implements AutoCloseable {
     try {
       crash();
     } catch (DemoFailure already) {
-      // it was not running
+      // The server was not running.
     }
   }
 }

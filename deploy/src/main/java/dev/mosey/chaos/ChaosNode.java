@@ -12,12 +12,12 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** One node, whose daemon dies and comes back on the same ports and the same disk. */
+/** Controls one node's daemon, which can be killed and restarted with the same ports and disk. */
 final class ChaosNode {
   private static final long END_SECONDS_MOST = 90;
   private static final String ID = "MOSEY_ID=";
 
-  /** Status of a daemon that halts as it was told to. */
+  /** The exit status of a daemon that reached its injected crash point. */
   private static final int HALTED = 137;
 
   private final String name;
@@ -27,7 +27,7 @@ final class ChaosNode {
   private final String url;
   private Process process;
 
-  /** A node that was not started yet. */
+  /** Creates the node without starting it. */
   ChaosNode(String name, String url, List<String> command, Path data, Path log) {
     this.name = name;
     this.url = url;
@@ -40,22 +40,22 @@ final class ChaosNode {
     return name;
   }
 
-  /** Where its interface is. */
+  /** Returns the base URL of the HTTP API. */
   String url() {
     return url;
   }
 
-  /** What can be spoilt of it. */
+  /** Returns a corruptor for the node's data directory. */
   FileCorruptor damage() {
     return new FileCorruptor(data);
   }
 
-  /** Starts it; does not wait until it is up. */
+  /** Starts the daemon without waiting for it to be ready. */
   void start() {
     start(Map.of());
   }
 
-  /** The same, with more in its environment. */
+  /** Starts the daemon with additional environment variables. */
   synchronized void start(Map<String, String> environment) {
     try {
       ProcessBuilder builder = new ProcessBuilder(command);
@@ -75,19 +75,19 @@ final class ChaosNode {
     return process != null && process.isAlive();
   }
 
-  /** Ends it at once. */
+  /** Sends SIGKILL and waits for the daemon to exit. */
   synchronized void kill() {
     process.destroyForcibly();
     await();
   }
 
-  /** Tells it to end in order, and waits until it has. */
+  /** Sends SIGTERM and waits for the daemon to exit. */
   synchronized void terminate() {
     process.destroy();
     await();
   }
 
-  /** Tells it to end in order; whether it has within so long. */
+  /** Sends SIGTERM and returns true if the daemon exits in time. */
   boolean terminates(long seconds) {
     synchronized (this) {
       process.destroy();
@@ -101,7 +101,7 @@ final class ChaosNode {
     }
   }
 
-  /** Whether it ends by itself. */
+  /** Returns true if the daemon exits within the given time. */
   boolean endsWithin(long seconds) {
     Process now;
     synchronized (this) {
@@ -115,12 +115,12 @@ final class ChaosNode {
     }
   }
 
-  /** Of one that has ended, and was not killed: whether it was right before a step as told. */
+  /** True if the daemon exited at its injected crash point. Valid only if it was not killed. */
   synchronized boolean hasHalted() {
     return process.exitValue() == HALTED;
   }
 
-  /** Its daemon, and its keeper too where that is wanted. */
+  /** Returns the daemon process and, optionally, its keeper. */
   synchronized List<ProcessHandle> parts(boolean keeper) {
     List<ProcessHandle> parts = new ArrayList<>();
     parts.add(process.toHandle());
@@ -130,17 +130,17 @@ final class ChaosNode {
     return parts;
   }
 
-  /** Its keeper; nothing while another one is being started. */
+  /** Returns the keeper process, or an empty list while the keeper is being restarted. */
   synchronized List<ProcessHandle> keepers() {
     return process.children().filter(ChaosNode::isKeeper).toList();
   }
 
-  /** The wardens below its keeper. */
+  /** Returns the keeper's warden processes. */
   synchronized List<ProcessHandle> wardens() {
     return keepers().stream().flatMap(ProcessHandle::children).filter(ChaosNode::isKeeper).toList();
   }
 
-  /** What runs below its wardens, by process. */
+  /** Returns the wardens' child processes, by task id. */
   synchronized Map<String, ProcessHandle> bodies() {
     Map<String, ProcessHandle> bodies = new TreeMap<>();
     wardens().stream()
@@ -167,7 +167,7 @@ final class ChaosNode {
     return handle.info().command().orElse("").endsWith("mosd-keeper");
   }
 
-  /** What it wrote last, for a report. */
+  /** Returns the last five lines of the daemon's log. */
   String lastWords() {
     try {
       List<String> lines = Files.readAllLines(log);

@@ -13,16 +13,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a run is asked for.
+ * The command-line options of a chaos run.
  *
- * @param distribution folder of the built distribution
- * @param seed of the plan
- * @param minutes of trouble
- * @param leaseSeconds of each job
- * @param work submitted jobs that may be unfinished at once
- * @param shared whether the books are in a database
- * @param prove whether to take each promise back in turn, and see that it is missed
- * @param without the promise that is taken back, to see that the judge notices; null = none
+ * @param distribution the directory of the built distribution
+ * @param seed the seed of the fault plan
+ * @param minutes how long to inject faults
+ * @param leaseSeconds the lease of each job
+ * @param work the maximum number of unfinished jobs
+ * @param shared true to store the job records in PostgreSQL
+ * @param prove true to disable each safety mechanism in turn and expect a violation
+ * @param without the safety mechanism to disable in order to test the checker, or null
  */
 record ChaosOptions(
     Path distribution,
@@ -61,7 +61,7 @@ record ChaosOptions(
               "2:usage error")
           .examples("deploy/chaos --minutes 10 --seed 7", "deploy/chaos --prove --minutes 0.5");
 
-  /** A promise that can be taken back. */
+  /** A safety mechanism that can be disabled. */
   enum Without {
     LEASES(EnumSet.of(Promise.DOUBLED)),
     SYNC(EnumSet.of(Promise.LOST, Promise.WENT_BACK, Promise.NOT_DONE, Promise.TWICE_SUBMITTED)),
@@ -73,21 +73,21 @@ record ChaosOptions(
       this.missed = missed;
     }
 
-    /** One of these must then be found broken. */
+    /** Returns the guarantees of which at least one must be violated without this mechanism. */
     Set<Promise> missed() {
       return missed;
     }
 
-    /** As the command line and {@code mosd.unsafe} have it. */
+    /** Returns the name used on the command line and under {@code mosd.unsafe}. */
     String word() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 
   /**
-   * What was typed asks for.
+   * Builds the options from the parsed command line.
    *
-   * @throws Failure wrong usage
+   * @throws Failure if an option is invalid
    */
   static ChaosOptions of(Path distribution, Parsed<?> typed) {
     return new ChaosOptions(
@@ -104,7 +104,7 @@ record ChaosOptions(
             .orElse(null));
   }
 
-  /** The same, without that promise. */
+  /** Returns a copy with the given mechanism disabled. */
   ChaosOptions without(Without promise) {
     return new ChaosOptions(
         distribution, seed, minutes, leaseSeconds, work, shared, false, promise);
@@ -119,7 +119,7 @@ record ChaosOptions(
         return value;
       }
     } catch (NumberFormatException notOne) {
-      // said below, as for one out of range
+      // Falls through to the out-of-range error.
     }
     throw Failure.usage(
         option.name() + " takes a number from " + least + " to " + most + ", not '" + word + "'",

@@ -34,10 +34,10 @@ final class ChaosTestbed implements AutoCloseable {
   private final Map<String, Place> places = new HashMap<>();
 
   /**
-   * Where a node is.
+   * The launch command, address and storage of a node.
    *
-   * @param mosd the command line that runs {@code mosd} there
-   * @param data its directory
+   * @param mosd the command line that runs {@code mosd} in the node's namespaces
+   * @param data the node's data directory
    */
   record Place(List<String> mosd, String host, int port, int httpPort, Path data) {}
 
@@ -60,10 +60,10 @@ final class ChaosTestbed implements AutoCloseable {
   }
 
   /**
-   * For these nodes.
+   * Creates a testbed for the given nodes.
    *
-   * @param directory where all files are
-   * @param shared whether their books are in a database
+   * @param directory the directory for the run's files
+   * @param shared true to store the job records in PostgreSQL
    */
   static ChaosTestbed of(Path directory, Path distribution, List<String> nodes, boolean shared)
       throws IOException, InterruptedException {
@@ -95,8 +95,8 @@ final class ChaosTestbed implements AutoCloseable {
   }
 
   /**
-   * Ports that nobody has, for servers that are also away at times: none of those that Linux gives
-   * to connections, which are above 32,768.
+   * Returns free ports below Linux's ephemeral range, which starts at 32768, so that no outgoing
+   * connection takes a port while its server is down.
    */
   static List<Integer> freePorts(int count) {
     int from = ThreadLocalRandom.current().nextInt(20_000, 32_000);
@@ -130,7 +130,7 @@ final class ChaosTestbed implements AutoCloseable {
     return places.get(node);
   }
 
-  /** What is there. */
+  /** Returns the fault requirements that this testbed meets. */
   Set<Needs> there() {
     Set<Needs> there = EnumSet.of(Needs.NOTHING);
     if (networks != null) {
@@ -145,7 +145,7 @@ final class ChaosTestbed implements AutoCloseable {
     return there;
   }
 
-  /** Null where the books are on the nodes' disks. */
+  /** Returns the database, or null if the nodes use the embedded store. */
   ChaosDatabase database() {
     return database;
   }
@@ -158,7 +158,7 @@ final class ChaosTestbed implements AutoCloseable {
     return disks;
   }
 
-  /** Copies what is on the disks of the nodes to where it can be looked at later. */
+  /** Copies the data directories off the nodes' temporary disks for later inspection. */
   void keep() {
     if (disks != null) {
       places.forEach(

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** The cluster as a client sees it: any node will do, and each may fail at any time. */
+/** An API client that sends requests to any node and tolerates node failures. */
 final class FailoverClient {
   private static final Duration ANSWER = Duration.ofSeconds(8);
 
@@ -22,9 +22,9 @@ final class FailoverClient {
   private final AuthenticatedClient access;
   private final Random random;
 
-  /** What was answered. */
+  /** An HTTP status and response body. */
   record Answer(int status, byte[] bytes) {
-    /** As JSON; the empty object where it is none. */
+    /** Parses the body, or returns an empty object if it is not JSON. */
     JsonNode body() {
       try {
         return Json.MAPPER.readTree(bytes);
@@ -44,17 +44,16 @@ final class FailoverClient {
     this.random = random;
   }
 
-  /** Asks one node, by chance which; nothing where it does not answer, or can't now. */
+  /** Sends a request to a random node. Returns empty if the node is unreachable or unavailable. */
   Optional<Answer> ask(String method, String path, Object body, String key) {
     return ask(any(), method, path, body, key);
   }
 
-  /** One of the nodes, by chance. */
   ChaosNode any() {
     return nodes.get(random.nextInt(nodes.size()));
   }
 
-  /** Asks this node. */
+  /** Sends a request to the given node. */
   Optional<Answer> ask(ChaosNode node, String method, String path, Object body, String key) {
     HttpRequest.BodyPublisher bytes =
         body == null
@@ -63,7 +62,7 @@ final class FailoverClient {
     return ask(node, method, path, bytes, "application/json", key);
   }
 
-  /** Gives this node a file. */
+  /** Uploads a file to the given node. */
   Optional<Answer> put(ChaosNode node, String path, Path file) {
     try {
       HttpRequest.BodyPublisher bytes = HttpRequest.BodyPublishers.ofFile(file);
@@ -102,7 +101,7 @@ final class FailoverClient {
     }
   }
 
-  /** Whether this node says that it is ready, in a cluster of so many. */
+  /** True if the node reports exactly the given number of members as up. */
   boolean isReady(ChaosNode node, int members) {
     return ask(node, "GET", "nodes", null, null)
         .filter(answer -> answer.status() == 200)

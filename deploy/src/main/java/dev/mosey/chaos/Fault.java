@@ -3,84 +3,83 @@ package dev.mosey.chaos;
 import java.util.List;
 import java.util.Set;
 
-/** Something that goes wrong with nodes, and is put right by itself after a while. */
+/** A temporary fault that {@link FaultInjector} injects and then repairs. */
 public sealed interface Fault {
-  /** The daemon dies at once and is started again. */
+  /** Kills the daemon and restarts it. */
   record KillDaemon(String node, long downMillis) implements Fault {}
 
-  /** The daemon stops where it is and goes on; keeper and bodies are not touched. */
+  /** Suspends and resumes the daemon. The keeper and workloads keep running. */
   record FreezeDaemon(String node, long millis) implements Fault {}
 
-  /** Daemon and keeper stop where they are and go on; what runs below them does not. */
+  /** Suspends and resumes the daemon and the keeper. Their descendants keep running. */
   record FreezeBoth(String node, long millis) implements Fault {}
 
-  /** The keeper stops where it is and goes on; daemon and bodies are not touched. */
+  /** Suspends and resumes the keeper. The daemon and workloads keep running. */
   record FreezeKeeper(String node, long millis) implements Fault {}
 
-  /** The keeper dies at once. */
+  /** Kills the keeper with SIGKILL. */
   record KillKeeper(String node) implements Fault {}
 
-  /** One of the wardens dies at once, if there is one; with it what it ran. */
+  /** Kills one warden, if there is any, and with it its workload. */
   record KillWarden(String node) implements Fault {}
 
-  /** One of the wardens stops where it is and goes on, if there is one. */
+  /** Suspends and resumes one warden, if there is any. */
   record FreezeWarden(String node, long millis) implements Fault {}
 
-  /** One of the bodies dies at once, if there is one: that is its end. */
+  /** Kills one workload, if there is any. Its task fails. */
   record KillBody(String node) implements Fault {}
 
-  /** One of the bodies stops where it is and goes on, if there is one. */
+  /** Suspends and resumes one workload, if there is any. */
   record FreezeBody(String node, long millis) implements Fault {}
 
-  /** The daemon is told to end in order, and is started again. */
+  /** Shuts the daemon down gracefully and restarts it. */
   record Restart(String node) implements Fault {}
 
-  /** The daemon is told to let another take its place; what runs there runs on. */
+  /** Replaces the daemon in place while its tasks keep running. */
   record Replace(String node) implements Fault {}
 
   /**
-   * The daemon halts right before a step of the protocol and is started again, to halt before the
-   * next of them.
+   * Crashes the daemon just before each of the given protocol steps, restarting it in between.
    *
-   * @param steps names of effects
-   * @param count at which time it comes to each step
+   * @param steps the names of the effects
+   * @param count the occurrence of each step at which to crash
    */
   record HaltAt(String node, List<String> steps, int count, long downMillis) implements Fault {}
 
-  /** The last record of the journal was not written to its end when the machine went down. */
+  /** Emulates a crash that leaves the last journal record partly written. */
   record TornJournal(String node, long downMillis) implements Fault {}
 
   /**
-   * One bit of the journal is another while the daemon is down: it must not start, until the bit is
-   * right again.
+   * Flips a journal bit while the daemon is down. The daemon must refuse to start until the bit is
+   * restored.
    *
-   * @param where a share of the file, 0 to 1
+   * @param where the relative position in the file, 0 to 1
    */
   record FlippedJournal(String node, double where) implements Fault {}
 
   /**
-   * One bit of an image that is kept is another, if there is one.
+   * Flips a bit in a stored image, if there is any.
    *
-   * @param where a share of all images, and of one, 0 to 1
+   * @param where a fraction from 0 to 1 that selects both the image and the position in it
    */
   record FlippedImage(String node, double where) implements Fault {}
 
-  /** Nothing more can be written to the node's disk. */
+  /** Fills the node's disk, so that writes fail. */
   record FullDisk(String node, long millis) implements Fault {}
 
-  /** Whoever writes to the node's disk waits. */
+  /** Blocks all writes to the node's disk. */
   record StalledDisk(String node, long millis) implements Fault {}
 
   /**
-   * What some nodes send to the others does not arrive.
+   * Drops the traffic from some nodes to the others.
    *
-   * @param oneWay whether what the others send to them does
+   * @param oneWay true if traffic in the opposite direction still arrives
    */
   record Cut(Set<String> from, boolean oneWay, long millis) implements Fault {}
 
-  /** The database in which all books are dies at once and is started again. */
+  /** Crashes the shared database and restarts it. */
   record CrashDatabase(long downMillis) implements Fault {}
 
-  /** All nodes die at once, and come back in this order. */
+  /** Kills all daemons at once and restarts them in the given order. */
   record PowerCut(List<String> order, long downMillis) implements Fault {}
 }

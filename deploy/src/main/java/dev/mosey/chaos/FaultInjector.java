@@ -16,15 +16,15 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** Does to the nodes what the plan says, and puts each right again. */
+/** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
-  /** From its start until a daemon answers, on a busy machine. */
+  /** The time allowed for a started daemon to respond on a busy machine. */
   private static final int UP_SECONDS_MOST = 30;
 
-  /** From then on until it comes to a step by itself. */
+  /** The time allowed for a running daemon to reach its crash point unprompted. */
   private static final long HALT_SECONDS_MOST = 3;
 
-  /** Once it is told to end, until all that runs there has left. */
+  /** The time allowed for a daemon to drain after SIGTERM. */
   private static final long DRAIN_SECONDS_MOST = 6;
 
   private static final long REFUSE_SECONDS_MOST = 60;
@@ -34,7 +34,7 @@ final class FaultInjector {
   private final FailoverClient doors;
   private final ChaosTestbed ground;
 
-  /** Held alone by what befalls all nodes. */
+  /** A power cut holds the write lock. All other faults hold the read lock. */
   private final ReadWriteLock lanes = new ReentrantReadWriteLock(true);
 
   private final Map<FaultPlan.Kind, Integer> counts = new ConcurrentSkipListMap<>();
@@ -43,11 +43,6 @@ final class FaultInjector {
   private final Set<String> halted = new ConcurrentSkipListSet<>();
   private final AtomicReference<RuntimeException> failed = new AtomicReference<>();
 
-  /**
-   * Trouble for these nodes.
-   *
-   * @param ground what they stand on
-   */
   FaultInjector(
       List<ChaosNode> nodes, FailoverClient doors, ChaosTestbed ground, ChaosOptions options) {
     nodes.forEach(node -> this.nodes.put(node.name(), node));
@@ -57,27 +52,29 @@ final class FaultInjector {
     this.ground = ground;
   }
 
-  /** Damage from which a node has started as if nothing was. */
+  /** Describes each corruption that a node failed to detect at startup. */
   List<String> unseen() {
     return List.copyOf(unseen);
   }
 
-  /** How often what was done. */
+  /** Returns the number of injected faults of each kind. */
   Map<FaultPlan.Kind, Integer> counts() {
     return Map.copyOf(counts);
   }
 
-  /** The steps of the protocol right before which a daemon has halted. */
+  /** Returns the protocol steps at which a daemon actually crashed. */
   List<String> halted() {
     return List.copyOf(halted);
   }
 
-  /** The processes whose bodies were killed. */
+  /** Returns the ids of the tasks whose workloads were killed. */
   Set<String> killed() {
     return Set.copyOf(killed);
   }
 
-  /** Goes on for so long, and until each kind of fault has been there; then all is right again. */
+  /**
+   * Injects faults for the given time, and at least one of each kind. All are repaired on return.
+   */
   void run(long millis) {
     long until = System.nanoTime() + millis * 1_000_000;
     List<Thread> threads = new ArrayList<>();
@@ -145,7 +142,7 @@ final class FaultInjector {
         nodes.get(restart.node()).terminate();
         nodes.get(restart.node()).start();
       }
-      // One that does not answer, being still on its way up, is asked in vain: that is no fault.
+      // A daemon that is still starting may not respond, which is not an error.
       case Fault.Replace replace ->
           doors.ask(
               nodes.get(replace.node()),
@@ -212,7 +209,9 @@ final class FaultInjector {
     node.start();
   }
 
-  /** Where it does not come to a step by itself it is told to end: it has much to do then. */
+  /**
+   * If the daemon does not reach a step unprompted, a graceful shutdown triggers many more steps.
+   */
   private void halt(ChaosNode node, Fault.HaltAt halt) {
     for (String step : halt.steps()) {
       node.kill();
@@ -233,7 +232,7 @@ final class FaultInjector {
     node.start();
   }
 
-  /** Until it answers, or has ended before. */
+  /** Waits until the daemon responds or exits. */
   private void awaitUp(ChaosNode node) {
     for (int i = 0; i < UP_SECONDS_MOST && !node.endsWithin(1); i++) {
       if (doors.ask(node, "GET", "nodes", null, null).isPresent()) {

@@ -10,23 +10,24 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What goes wrong in a run: a function of its seed. The nodes are divided between lanes, which go
- * their ways side by side; within a lane one fault follows the other. In their first round they
- * divide the kinds between them, so that each has been there soon; from then on each lane has all
- * of them, but what concerns all nodes only the first.
+ * The deterministic fault sequence of one lane, derived from the seed. A lane is a group of nodes
+ * whose faults run sequentially; lanes run concurrently. In the first round the lanes split the
+ * fault kinds, so that every kind occurs early. Afterwards each lane uses all kinds, but only the
+ * first lane injects cluster-wide faults.
  */
 final class FaultPlan {
   /**
-   * How long a fault lasts at most, or two leases if that is less; a cut or a freeze twice that.
+   * The maximum fault duration, capped at two leases. Partitions and daemon freezes last twice as
+   * long.
    */
   private static final long DOWN_MILLIS_MOST = 8_000;
 
   private static final int COUNT_MOST = 2;
 
-  /** Of a build, which runs two lanes on each of both stores. */
+  /** The total number of lanes in a CI build: two for each of the two stores. */
   private static final int LANES = 4;
 
-  /** Steps of the protocol at a home and at a host, before which a daemon halts. */
+  /** The protocol steps of homes and hosts at which a daemon can be crashed. */
   static final List<String> STEPS =
       List.of(
           "SendOrders",
@@ -50,21 +51,20 @@ final class FaultPlan {
   private final int kinds;
   private final long downMillisMost;
 
-  /** In the order in which they come; who has been there is the last. */
+  /** The upcoming crash points. Used steps rotate to the end. */
   private final List<String> steps = new ArrayList<>(STEPS);
 
-  /** What a fault needs of the machine. */
+  /** A testbed feature that a fault requires. */
   enum Needs {
     NOTHING,
-    /** A network for each node. */
+    /** A separate network namespace for each node. */
     NETWORKS,
-    /** A disk for each node. */
+    /** A separate file system for each node. */
     DISKS,
-    /** Books in a database. */
+    /** Job records stored in PostgreSQL. */
     DATABASE
   }
 
-  /** All kinds of fault. */
   enum Kind {
     KILL_DAEMON,
     FREEZE_DAEMON,
@@ -102,9 +102,9 @@ final class FaultPlan {
   }
 
   /**
-   * A step of the plan.
+   * One scheduled fault.
    *
-   * @param pauseMillis since the fault before was put right
+   * @param pauseMillis the delay after the previous fault was repaired
    */
   record Step(long pauseMillis, Kind kind, Fault fault) {}
 
@@ -127,16 +127,16 @@ final class FaultPlan {
             .toList();
     this.left = firstRound(new Random(seed), first, there);
     this.kinds = left.size();
-    // All lanes of a seed go round the same circle, each from where another will have been.
+    // All lanes share one cyclic order of steps, but start at different offsets.
     Collections.shuffle(steps, new Random(seed));
     int before = there.contains(Needs.DATABASE) ? lane + LANES / 2 : lane;
     Collections.rotate(steps, -before * steps.size() / LANES);
   }
 
   /**
-   * One plan for each lane; the lanes have no node in common, the first has the fewer.
+   * Returns one plan per lane. The lanes have disjoint nodes, and the first has the smaller half.
    *
-   * @param there what faults may need
+   * @param there the requirements that the testbed meets
    */
   static List<FaultPlan> lanes(
       long seed, List<String> nodes, Set<Needs> there, double leaseSeconds) {
@@ -146,12 +146,12 @@ final class FaultPlan {
         new FaultPlan(seed, 1, nodes.subList(half, nodes.size()), nodes, there, leaseSeconds));
   }
 
-  /** Half of the kinds for each lane; halting, which takes the steps in turns, is in both. */
+  /** Gives each lane half of the kinds. Both get HALT_AT, because they cover different steps. */
   private List<Kind> firstRound(Random same, boolean first, Set<Needs> there) {
     List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
     kinds.removeIf(kind -> kind == Kind.HALT_AT || !there.contains(kind.needs));
     Collections.shuffle(kinds, same);
-    // What concerns all nodes goes before the rest, and so to the first lane.
+    // Cluster-wide faults sort first, which assigns them to the first lane.
     kinds.sort(Comparator.comparing(kind -> !kind.ofAll));
     int half = kinds.size() / 2;
     List<Kind> own =
@@ -161,12 +161,11 @@ final class FaultPlan {
     return own;
   }
 
-  /** How many steps of this lane it takes until, with those of the others, each kind was there. */
+  /** Returns the number of steps after which the lanes together have covered every kind. */
   int kinds() {
     return kinds;
   }
 
-  /** The next step. */
   Step next() {
     if (left.isEmpty()) {
       left.addAll(possible);
@@ -205,7 +204,7 @@ final class FaultPlan {
     };
   }
 
-  /** As many as a lane must take at once, so that a build has them all. */
+  /** Returns enough crash points for the lanes of one CI build to cover all of them. */
   private List<String> nextSteps() {
     int count = (steps.size() + LANES - 1) / LANES;
     List<String> next = List.copyOf(steps.subList(0, count));
@@ -219,7 +218,7 @@ final class FaultPlan {
     return order;
   }
 
-  /** Some, but not all. */
+  /** Returns a random non-empty proper subset of the nodes. */
   private Set<String> some() {
     return new TreeSet<>(shuffled().subList(0, 1 + random.nextInt(all.size() - 1)));
   }

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Spoils files of a node's data directory, as disks and power cuts do. */
+/** Corrupts files in a node's data directory to emulate disk errors and power failures. */
 final class FileCorruptor {
-  /** As the files of the blob store are called: by the checksums of their contents. */
+  /** Matches the files of the blob store, which are named after their content hash. */
   private static final String BLOB = "[0-9a-f]{62}";
 
   private static final int BLOCK_BYTES = 32 * 1024;
@@ -26,19 +26,17 @@ final class FileCorruptor {
 
   private final Path data;
 
-  /** Of the node with this data directory. */
   FileCorruptor(Path data) {
     this.data = data;
   }
 
   /**
-   * One bit that is another.
+   * The location of a bit to corrupt.
    *
-   * @param file with it
-   * @param at byte
+   * @param at the byte offset in the file
    */
   record Bit(Path file, long at) {
-    /** Turns it over; done twice, all is as before. */
+    /** Flips the bit. A second call restores the original content. */
     void flip() {
       try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "rw")) {
         content.seek(at);
@@ -52,9 +50,9 @@ final class FileCorruptor {
   }
 
   /**
-   * Appends the beginning of a record to the newest log of the books: what a machine leaves that
-   * goes down in the middle of a write which nobody was told of. The format is that of RocksDB's
-   * log files: checksum (4 bytes), length (2), type (1), payload, in blocks of 32 KiB.
+   * Appends a partial record to the newest RocksDB log, as a crash during an unacknowledged write
+   * would. The record format is checksum (4 bytes), length (2), type (1) and payload, in blocks of
+   * 32 KiB.
    */
   void tear() {
     List<Path> logs = files(data.resolve("books"), name -> name.endsWith(".log"));
@@ -64,7 +62,7 @@ final class FileCorruptor {
     try (RandomAccessFile log = new RandomAccessFile(logs.getLast().toFile(), "rw")) {
       long size = log.length();
       long left = BLOCK_BYTES - size % BLOCK_BYTES;
-      // Only where no header fits is the rest of a block left empty: any other gap is damage.
+      // A block may be padded only if no header fits. RocksDB treats any other gap as corruption.
       long begin = left < HEADER_BYTES ? size + left : size;
       int room = (int) (BLOCK_BYTES - begin % BLOCK_BYTES);
       int length = Math.min(RECORD_BYTES, room - HEADER_BYTES);
@@ -79,9 +77,9 @@ final class FileCorruptor {
   }
 
   /**
-   * A bit of the books' journal, or of the list of its files while that has nothing.
+   * Selects a bit in the largest journal log or manifest file.
    *
-   * @param where share of the file, 0 to 1
+   * @param where the relative position in the file, 0 to 1
    */
   Optional<Bit> ofJournal(double where) {
     List<Path> logs =
@@ -92,16 +90,16 @@ final class FileCorruptor {
         .map(log -> new Bit(log, checked(log, where)));
   }
 
-  /** A byte that belongs to a record: the end of a block may be unused. */
+  /** Returns an offset inside a record, avoiding the padding at the end of a block. */
   private static long checked(Path log, double where) {
     long at = (long) (where * size(log));
     return at % BLOCK_BYTES >= BLOCK_BYTES - HEADER_BYTES ? at - HEADER_BYTES : at;
   }
 
   /**
-   * A bit of a kept checkpoint.
+   * Selects a bit in a stored checkpoint.
    *
-   * @param where share of all that are kept, and of one
+   * @param where a fraction from 0 to 1 that selects both the checkpoint and the position in it
    */
   Optional<Bit> ofImage(double where) {
     List<Path> images =
@@ -115,7 +113,7 @@ final class FileCorruptor {
             .map(image -> new Bit(image, (long) (where * size(image))));
   }
 
-  /** Of programs, and of the files that they leave behind, there is no other to fall back to. */
+  /** Excludes programs and result files, which have no older copy to fall back to. */
   private static boolean isCheckpoint(Path blob) {
     try {
       String content = Files.readString(blob, StandardCharsets.ISO_8859_1);

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Reads the history of a run and names each promise that it breaks. A function of what was
- * acknowledged, what the cluster says, and what the jobs wrote down themselves.
+ * Checks the history of a chaos run for violated guarantees. The result depends only on the
+ * acknowledged submissions, the outcomes that the cluster reports, and the tasks' own log.
  */
 final class HistoryChecker {
   private final List<Broken> broken = new ArrayList<>();
@@ -25,85 +25,85 @@ final class HistoryChecker {
   private final List<Recovery> recoveries = new ArrayList<>();
   private int moved;
 
-  /** A promise. */
+  /** A guarantee, named after its violation. */
   enum Promise {
-    /** What was acknowledged comes to its end. */
+    /** Every acknowledged task reaches a final state. */
     LOST,
-    /** At most one incarnation of a process runs. */
+    /** At most one attempt of a task runs at a time. */
     DOUBLED,
-    /** A later incarnation has a higher number. */
+    /** Attempt numbers increase. */
     WENT_BACK,
-    /** What has saved itself to leave, and stays after all, goes on from there. */
+    /** After an aborted migration, a task resumes from the checkpoint that it has just written. */
     FELL_BACK,
-    /** What is said to be done was done, to its last step. */
+    /** A task reported as done has executed its last step. */
     NOT_DONE,
     /**
-     * What ended without fault of its own is said to be done; what fails by itself has failed only
-     * once it was tried as often as was asked for; what waits for one that has not ended well is
-     * cancelled.
+     * The final state is justified: a successful task is done, a failing task fails only after all
+     * its retries, and a task is cancelled only on request or because its dependency did not
+     * succeed.
      */
     WRONG_END,
-    /** What waits for another does not begin before all of that has ended well. */
+    /** A task starts only after all tasks of its dependency have succeeded. */
     TOO_EARLY,
-    /** The kept output is that of the last attempt: complete, once, in order. */
+    /**
+     * The stored output has each step exactly once and in order, from the last attempt that ran it.
+     */
     OUTPUT,
-    /** A cancelled job is not done, does not run on, and is not begun again. */
+    /** A cancelled job does not complete, keep running or restart. */
     CANCEL,
-    /** What is to run once at most was not begun again. */
+    /** An at-most-once task is never restarted. */
     BEGUN_AGAIN,
-    /** The same request twice is one job. */
+    /** Repeating a request creates only one job. */
     TWICE_SUBMITTED,
-    /** A daemon does not start from what is damaged. */
+    /** A daemon refuses to start from corrupt data. */
     DAMAGE_UNSEEN
   }
 
   /**
-   * One breach.
+   * One violation of a guarantee.
    *
-   * @param id of the process or job
-   * @param what one line
+   * @param id the task or job id
+   * @param what a one-line description
    */
   record Broken(Promise promise, String id, String what) {}
 
   /**
-   * A process that was acknowledged.
+   * A task whose submission was acknowledged.
    *
-   * @param kind of work
-   * @param steps that it takes
-   * @param cancelledAt the machine's clock when its cancelling was acknowledged; NaN = never
-   * @param tries at its cancelling, acknowledged or not
-   * @param after the job for which it waits, or null
+   * @param steps the number of steps that the task executes
+   * @param cancelledAt the uptime at which its cancellation was acknowledged, or NaN
+   * @param tries the number of cancel requests sent, acknowledged or not
+   * @param after the job that the task depends on, or null
    */
   record Wanted(String id, Kind kind, int steps, double cancelledAt, int tries, String after) {
-    /** The same after so many tries to cancel it. */
+    /** Returns a copy with the given cancellation time and request count. */
     Wanted cancelled(double at, int times) {
       return new Wanted(id, kind, steps, at, times, after);
     }
   }
 
   /**
-   * What the cluster says of it in the end.
+   * The outcome of a task as reported by the cluster.
    *
-   * @param state word of the interface
-   * @param exit code, or null
-   * @param output lines that were kept, or are in the file that was brought back
+   * @param state the state name in the HTTP API
+   * @param exit the exit code, or null
+   * @param output the lines of the stored output or of the returned result file
    */
   record Said(String state, Integer exit, List<String> output) {
-    /** Whether nothing more comes of it. */
     boolean isEnd() {
       return JobView.State.valueOf(state.toUpperCase(Locale.ROOT)).isEnd();
     }
   }
 
   /**
-   * What is judged.
+   * The input to the checker.
    *
-   * @param wanted what was acknowledged
-   * @param said by id; who is missing there, nobody knows
-   * @param lines of all jobs, in order
-   * @param killed ids whose bodies somebody has killed, which is an end like any other
-   * @param away when which node was not there
-   * @param noticedWithin seconds after which nothing runs any more that its home wants ended
+   * @param wanted the acknowledged tasks
+   * @param said the reported outcomes by task id; a missing task is unknown to the cluster
+   * @param lines the witness log of all tasks, in order
+   * @param killed the ids of tasks whose workloads were killed, and which may therefore fail
+   * @param away the periods in which nodes were not ready
+   * @param noticedWithin the seconds within which a cancelled task must stop running
    */
   record Facts(
       List<Wanted> wanted,
@@ -114,11 +114,11 @@ final class HistoryChecker {
       double noticedWithin) {}
 
   /**
-   * An attempt that was begun again.
+   * A restart after a lost attempt.
    *
-   * @param from the last sign of the one before, by the machine's clock in seconds
-   * @param to when it began
-   * @param homeThere whether its home was there all that time
+   * @param from the uptime of the lost attempt's last log line, in seconds
+   * @param to the uptime at which the new attempt started
+   * @param homeThere true if the task's home was up for the whole interval
    */
   record Recovery(String id, double from, double to, boolean homeThere) {
     double seconds() {
@@ -127,11 +127,10 @@ final class HistoryChecker {
   }
 
   /**
-   * What was found.
+   * The findings of the checker.
    *
-   * @param broken breaches
-   * @param recoveries all of them
-   * @param moved how often one went on elsewhere from what it had saved when it was asked to leave
+   * @param moved the number of times that a task checkpointed on request and resumed on another
+   *     host
    */
   record Verdict(List<Broken> broken, List<Recovery> recoveries, int moved) {}
 
@@ -139,7 +138,6 @@ final class HistoryChecker {
     this.facts = facts;
   }
 
-  /** Judges. */
   static Verdict of(Facts facts) {
     HistoryChecker judge = new HistoryChecker(facts);
     Map<String, List<Line>> byId = new HashMap<>();
@@ -211,8 +209,8 @@ final class HistoryChecker {
   }
 
   /**
-   * One that has saved itself to leave, and stays since its move was given up; a program says
-   * nothing when it is saved.
+   * True if the same attempt resumes on the same host after an aborted migration. Java programs do
+   * not log their checkpoints.
    */
   private static boolean goesOn(Kind kind, Line last, Line start) {
     return (last.word() == Word.LEFT || kind == Kind.JAVA)
@@ -231,13 +229,13 @@ final class HistoryChecker {
   }
 
   /**
-   * A host may hear of the cancelling late, but not after its lease. What was given to it before
-   * may even begin until then; but a home that gives out another attempt, after a sign of the one
-   * before, does so though it knows better. A home's own node may have no lease: there a guest runs
-   * on while the daemon stands still.
+   * Checks that a cancelled task stops. A host may learn of the cancellation late, and may even
+   * start an attempt that was already assigned, but only until the lease expires. The home must not
+   * start a further attempt. A task on its home node may have no lease, so it can keep running
+   * while the daemon is suspended.
    */
   private void afterCancel(Wanted wanted, List<Line> lines) {
-    // Of one that was never acknowledged nothing is later: the moment is no number.
+    // Without an acknowledged cancellation the time is NaN, so no line matches.
     List<Line> later =
         lines.stream().filter(line -> line.seconds() > wanted.cancelledAt()).toList();
     double most = wanted.cancelledAt() + facts.noticedWithin();
@@ -285,7 +283,7 @@ final class HistoryChecker {
         }
       }
       case "failed" -> {
-        // There may be more: one whose host was lost before it had told of it is no failure.
+        // The log may show extra failures that a lost host never reported.
         long failures = lines.stream().filter(line -> line.word() == Word.FAILED).count();
         boolean right =
             wanted.kind() == Kind.FAILING
@@ -306,8 +304,8 @@ final class HistoryChecker {
   }
 
   /**
-   * When all of this job had ended well, by the machine's clock in seconds; infinity if it has not,
-   * and before all times if there is none.
+   * Returns the uptime in seconds at which the job's last task succeeded. Returns positive infinity
+   * if the job did not succeed, and negative infinity if the job is null.
    */
   private double endedWell(String job) {
     if (job == null) {
@@ -325,7 +323,7 @@ final class HistoryChecker {
         .orElse(Double.POSITIVE_INFINITY);
   }
 
-  /** Each step once, in order, by the incarnation that was the last to do it. */
+  /** Checks that each step appears once and in order, written by the last attempt that ran it. */
   private void output(Wanted wanted, Said said, List<Line> lines) {
     Map<Integer, Integer> by = new HashMap<>();
     for (Line line : lines) {

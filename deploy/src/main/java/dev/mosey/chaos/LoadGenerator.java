@@ -30,9 +30,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Submits work without end, and remembers what was acknowledged. A request whose outcome is unknown
- * is repeated with the same key at the same node, as {@code mosq} does: another node would be
- * another home, with books of its own.
+ * Submits jobs continuously and records which were acknowledged. Like {@code mosq}, it retries a
+ * request with an unknown outcome with the same idempotency key on the same node, because another
+ * home would not know the key.
  */
 final class LoadGenerator implements Runnable {
   private static final long REPEAT_MILLIS = 200;
@@ -41,7 +41,7 @@ final class LoadGenerator implements Runnable {
   private static final double ARRAYS_SHARE = 0.1;
   private static final double AFTER_SHARE = 0.15;
 
-  /** How often, when it looks, somebody moves, saves or freezes one of those at work. */
+  /** The probability per loop iteration of migrating, checkpointing or freezing a task. */
   private static final double HANDLED_SHARE = 0.2;
 
   private static final int LASTING_STEPS = 10;
@@ -50,12 +50,12 @@ final class LoadGenerator implements Runnable {
   private static final List<String> HANDLED =
       List.of("alpha", "beta", "gamma", "delta", "epsilon", "checkpoint", FREEZE);
 
-  /** For the first third of its work, of one that is cancelled. */
+  /** The delay per step before a cancel, which lets the task do about a third of its work. */
   private static final long REGRET_MILLIS_OF_STEP = 30;
 
   private static final long FROZEN_MILLIS = 1_000;
 
-  /** Each is as likely as the next. */
+  /** Drawn uniformly, so repeated entries act as weights. */
   private static final List<Kind> KINDS =
       List.of(
           Kind.JAVA,
@@ -73,19 +73,19 @@ final class LoadGenerator implements Runnable {
 
   private static final List<Kind> MOUNTING_KINDS = List.of(Kind.MOUNTED, Kind.MOUNTED_LIVE);
 
-  /** Of one that fails while its host's disk is full: until it has been elsewhere. */
+  /** Enough retries for a task that fails on a full disk to reach another host. */
   private static final int RETRIES_MANY = 1_000;
 
   /**
-   * Of one that is told to end, and can't: it is stopped, or has no room to save itself. Less than
-   * what the judge allows after a lease.
+   * The grace period for a task that cannot exit because it is suspended or its disk is full. Must
+   * be less than the checker's allowance after lease expiry.
    */
   private static final double GRACE_SECONDS = 2;
 
-  /** One that runs once and has said nothing for so long may be lost. */
+  /** An at-most-once task that has logged nothing for this long is presumed lost. */
   private static final double LOST_SECONDS = 30;
 
-  /** Once all is right again: until all that is asked for again has been answered. */
+  /** The time allowed for all resubmissions after the faults have been repaired. */
   private static final long ANSWERED_SECONDS_MOST = 120;
 
   private final FailoverClient doors;
@@ -101,21 +101,21 @@ final class LoadGenerator implements Runnable {
   private final AtomicInteger unanswered = new AtomicInteger();
   private volatile boolean closing;
 
-  /** The job that was acknowledged last, or null. */
+  /** The most recently acknowledged job, or null. */
   private volatile String newest;
 
   private int submitted;
 
   /**
-   * What is to be sent where.
+   * A job to submit, and the node to submit it to.
    *
-   * @param size elements of an array; 1 = a task by itself
-   * @param regretted whether it, or the first element, is cancelled soon
-   * @param after the job for which it waits, or null
+   * @param size the number of array tasks; 1 for a plain job
+   * @param regretted true to cancel the first task shortly after submission
+   * @param after the job that this job depends on, or null
    */
   private record Wish(
       String key, ChaosNode node, Kind kind, int steps, int size, boolean regretted, String after) {
-    /** The processes of the job that came of it. */
+    /** Returns the task ids of the resulting job. */
     List<String> processes(String job) {
       return size == 1
           ? List.of(job)
@@ -124,12 +124,9 @@ final class LoadGenerator implements Runnable {
   }
 
   /**
-   * A crowd.
+   * Creates a load generator.
    *
-   * @param doors to the cluster
-   * @param place where its jobs write, and what they are
-   * @param killed ids of those that somebody has killed
-   * @param options what the run is asked for
+   * @param killed supplies the ids of the tasks that the fault injector has killed
    */
   LoadGenerator(
       FailoverClient doors, Place place, Supplier<Set<String>> killed, ChaosOptions options) {
@@ -142,32 +139,32 @@ final class LoadGenerator implements Runnable {
   }
 
   /**
-   * Where the work is.
+   * The files that the jobs use.
    *
-   * @param log that it writes
-   * @param script what a command runs
-   * @param jar with the program
-   * @param image with the script, for those that bring it along
-   * @param home from where those are submitted, and where their files come back to
-   * @param homeDirectories the user's own directory on the nodes that export it
+   * @param log the witness log
+   * @param script the script that command jobs run
+   * @param jar the jar with the Java program
+   * @param image a directory image with the script, for jobs that take it as an input file
+   * @param home the working directory of those jobs, which receives their result files
+   * @param homeDirectories the user's home directory on each node that exports it
    */
   record Place(
       Path log, Path script, Path jar, Path image, Path home, Map<String, Path> homeDirectories) {}
 
-  /** A file that a node was given. */
+  /** Identifies a file that was uploaded to a node. */
   private record Sent(ChaosNode node, Path file) {}
 
-  /** No more is submitted after this; {@link #run} returns soon. */
+  /** Stops submitting jobs, so that {@link #run} returns soon. */
   void close() {
     closing = true;
   }
 
-  /** What was acknowledged. */
+  /** Returns the tasks whose submission was acknowledged. */
   List<Wanted> wanted() {
     return List.copyOf(wanted.values());
   }
 
-  /** The lines of the file that came back from this process; nothing if none did. */
+  /** Returns the lines of the task's result file, or empty if there is none. */
   Optional<List<String>> leftBehind(String id) {
     Wanted task = wanted.get(id);
     boolean isMounted = task != null && MOUNTING_KINDS.contains(task.kind());
@@ -181,7 +178,7 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /** Keys for which two jobs were made. */
+  /** Describes each idempotency key that created two jobs. */
   List<String> twice() {
     return List.copyOf(twice);
   }
@@ -189,12 +186,12 @@ final class LoadGenerator implements Runnable {
   @Override
   public void run() {
     List<Future<?>> asking = new ArrayList<>();
-    // Who asks a node that is down waits for it; the others go on.
+    // One thread per request, so that a node that is down does not block the others.
     try (ExecutorService hands = Executors.newVirtualThreadPerTaskExecutor()) {
       while (!closing) {
         check(asking);
         List<Wanted> unfinished = unfinished();
-        // What is short has ended before anybody could lay hands on it.
+        // A short task would finish before the request arrives.
         List<Wanted> lasting =
             unfinished.stream().filter(each -> each.steps() >= LASTING_STEPS).toList();
         if (!lasting.isEmpty() && random.nextDouble() < HANDLED_SHARE) {
@@ -215,7 +212,7 @@ final class LoadGenerator implements Runnable {
     repeatSome();
   }
 
-  /** Forgets those that are done, and fails with the first of them that did. */
+  /** Throws if any request has failed, and otherwise removes the completed ones. */
   static void check(List<Future<?>> asking) {
     for (Future<?> each : asking) {
       if (each.state() == Future.State.FAILED) {
@@ -225,7 +222,9 @@ final class LoadGenerator implements Runnable {
     asking.removeIf(Future::isDone);
   }
 
-  /** Jobs that have not ended, and of which an end can be expected by themselves. */
+  /**
+   * Returns the unfinished tasks, except those that were cancelled or killed or have a dependency.
+   */
   private List<Wanted> unfinished() {
     Map<String, Line> last = new HashMap<>();
     try {
@@ -316,7 +315,7 @@ final class LoadGenerator implements Runnable {
     return request;
   }
 
-  /** The file as that node knows it, which has got it now if it had not; null if it can't. */
+  /** Uploads the file to the node once, and returns its blob reference, or null on failure. */
   private JsonNode at(ChaosNode node, Path file) {
     JsonNode known = sent.get(new Sent(node, file));
     if (known != null) {
@@ -369,7 +368,7 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /** As a user does with {@code migrate}; whether it can be done is not for the crowd to say. */
+  /** Sends a {@code migrate} request, which may be rejected, and thaws a frozen task afterwards. */
   private void handle(String id, String how) {
     migrate(id, how);
     if (how.equals(FREEZE)) {
@@ -380,7 +379,7 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /** What is frozen goes on; whether somebody has heard it. */
+  /** Thaws a frozen task. Returns true if a node responded. */
   boolean letGoOn(String id) {
     return migrate(id, CONTINUE);
   }
@@ -391,7 +390,7 @@ final class LoadGenerator implements Runnable {
         .isPresent();
   }
 
-  /** Whether its own home does not know a job that it has acknowledged. */
+  /** True if the home no longer knows a job that it acknowledged. */
   private boolean isLost(String id) {
     return id != null
         && doors
@@ -400,7 +399,7 @@ final class LoadGenerator implements Runnable {
             .isPresent();
   }
 
-  /** The id that was acknowledged; nothing if all ends before one was. */
+  /** Retries until the job is acknowledged and returns its id, or empty after giving up. */
   private Optional<String> submit(Wish wish, BooleanSupplier over) {
     while (!over.getAsBoolean()) {
       Optional<FailoverClient.Answer> answer =
@@ -408,7 +407,7 @@ final class LoadGenerator implements Runnable {
       boolean full =
           answer.filter(said -> said.body().path("code").asText().equals("full")).isPresent();
       if (answer.isPresent() && answer.get().status() == 404 && isLost(wish.after)) {
-        return Optional.empty(); // the judge will say so
+        return Optional.empty(); // the checker reports the lost dependency
       }
       if (answer.isPresent() && !full) {
         if (answer.get().status() != 201 && answer.get().status() != 200) {
@@ -422,8 +421,8 @@ final class LoadGenerator implements Runnable {
   }
 
   /**
-   * Jobs that ran, of which nobody was told that they were taken. As many may be there as requests
-   * without an answer; if there are more, some request has made two.
+   * Returns the jobs that ran without an acknowledgement, if they outnumber the unanswered
+   * requests. In that case some request created two jobs.
    */
   List<String> unheardOf(List<Line> lines) {
     Set<String> jobs = new TreeSet<>();
@@ -455,7 +454,7 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /** Asks for some again, as a client does that has lost the answer: it must be the same job. */
+  /** Resubmits some requests, as if their responses were lost. Each must return the same job. */
   private void repeatSome() {
     long until = System.nanoTime() + ANSWERED_SECONDS_MOST * 1_000_000_000L;
     for (Map.Entry<Wish, String> each : requests.entrySet().stream().limit(REPEATED).toList()) {
@@ -464,14 +463,14 @@ final class LoadGenerator implements Runnable {
       if (id.isEmpty() && System.nanoTime() > until) {
         throw new DemoFailure(key + " was resubmitted, but no node answered");
       }
-      // Without an id, what it waits for is lost, and the judge will say so.
+      // An empty id means that the dependency was lost, which the checker reports.
       if (id.isPresent() && !id.get().equals(each.getValue())) {
         twice.add(key + ": " + each.getValue() + ", " + id.get());
       }
     }
   }
 
-  /** Seconds of the machine's clock, as the witnesses say it. */
+  /** Returns the system uptime in seconds, which is the clock of the witness log. */
   static double clock() {
     try {
       return Double.parseDouble(Files.readString(Path.of("/proc/uptime")).split(" ")[0]);

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A small disk of its own for each node: a file with a file system, mounted. Needs root. So one can
- * be full, or make all who write to it wait, and the others do not notice.
+ * Gives each node a small loop-mounted file system, so that one node's disk can be filled or
+ * stalled without affecting the others. Requires root.
  */
 final class NodeDisks implements AutoCloseable {
   private static final long BYTES = 384L << 20;
@@ -21,7 +21,7 @@ final class NodeDisks implements AutoCloseable {
   private final List<String> nodes;
   private final CleanUp cleanUp;
 
-  /** One for each of these nodes, below this directory. */
+  /** Creates and mounts one disk per node under the given directory. */
   NodeDisks(Path directory, List<String> nodes) throws IOException {
     this.directory = directory;
     this.nodes = List.copyOf(nodes);
@@ -37,7 +37,7 @@ final class NodeDisks implements AutoCloseable {
     }
   }
 
-  /** Whether this machine lets us have them; tried out in this directory. */
+  /** True if a trial disk can be mounted in the given directory. */
   static boolean arePossible(Path directory) {
     if (!SystemCommands.isRoot() || !SystemCommands.has("fsfreeze", "--version")) {
       return false;
@@ -50,12 +50,11 @@ final class NodeDisks implements AutoCloseable {
     }
   }
 
-  /** Where it is mounted. */
   Path of(String node) {
     return directory.resolve("disk-" + node);
   }
 
-  /** Writes until nothing more goes in. */
+  /** Writes a filler file until the disk is full. */
   void fill(String node) {
     byte[] bytes = new byte[1 << 16];
     try (OutputStream out = Files.newOutputStream(of(node).resolve(FILLER))) {
@@ -64,11 +63,11 @@ final class NodeDisks implements AutoCloseable {
       }
       throw new DemoFailure("the disk of " + node + " could not be filled");
     } catch (IOException full) {
-      // that is what was wanted
+      // Expected: the disk is now full.
     }
   }
 
-  /** Takes that away again. */
+  /** Deletes the filler file. */
   void empty(String node) {
     try {
       Files.deleteIfExists(of(node).resolve(FILLER));
@@ -77,12 +76,12 @@ final class NodeDisks implements AutoCloseable {
     }
   }
 
-  /** Whoever writes to it waits from now on. */
+  /** Freezes the file system, which blocks all writers. */
   void stall(String node) {
     must("fsfreeze", "--freeze", of(node).toString());
   }
 
-  /** They go on. */
+  /** Unfreezes the file system. */
   void release(String node) {
     must("fsfreeze", "--unfreeze", of(node).toString());
   }

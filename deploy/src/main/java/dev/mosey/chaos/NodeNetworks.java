@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A network of its own for each node, all on one bridge on which this machine has an address as
- * well. Needs root and {@code ip}. A way is cut by a wrong address of the next machine on the link:
- * what is sent vanishes, and nobody is told.
+ * Gives each node a network namespace, connected by a bridge on which this machine also has an
+ * address. Requires root and {@code ip}. Partitions use a wrong MAC address in the neighbor table,
+ * so that packets are dropped silently.
  */
 public final class NodeNetworks implements AutoCloseable {
   private static final String NOBODY = "02:00:00:00:00:ff";
@@ -17,7 +17,7 @@ public final class NodeNetworks implements AutoCloseable {
   private final String tag = Long.toString(ProcessHandle.current().pid(), 36);
   private final String bridge = "mcb" + tag;
 
-  /** A part of 198.18.0.0/15, which is kept for tests of networks (RFC 2544). */
+  /** A subnet of 198.18.0.0/15, which is reserved for network tests (RFC 2544). */
   private final String prefix =
       "198.%d.%d."
           .formatted(
@@ -27,7 +27,7 @@ public final class NodeNetworks implements AutoCloseable {
   private final List<String> nodes;
   private final CleanUp cleanUp;
 
-  /** One for each of these nodes. */
+  /** Creates the bridge and one namespace per node. */
   public NodeNetworks(List<String> nodes) {
     this.nodes = List.copyOf(nodes);
     this.cleanUp = new CleanUp(this::remove);
@@ -45,32 +45,34 @@ public final class NodeNetworks implements AutoCloseable {
     }
   }
 
-  /** Whether this machine lets us have them. */
+  /** True if running as root and {@code ip} is installed. */
   public static boolean arePossible() {
     return SystemCommands.isRoot() && SystemCommands.has("ip", "-V");
   }
 
-  /** Where nodes reach this machine. */
+  /** Returns this machine's address on the bridge. */
   String own() {
     return prefix + 1;
   }
 
-  /** Where a node is reached. */
+  /** Returns the IP address of a node. */
   public String address(String node) {
     return prefix + (nodes.indexOf(node) + 2);
   }
 
-  /** What a command begins with that runs in the node's network. */
+  /** Returns the prefix that runs a command in the node's network namespace. */
   public List<String> within(String node) {
     return List.of("ip", "netns", "exec", space(node));
   }
 
-  /** What these send to the others does not arrive any more; nor do answers, unless one way. */
+  /**
+   * Drops the traffic from the given nodes to all others and, unless one-way, the reverse traffic.
+   */
   void cut(Set<String> from, boolean oneWay) {
     ways(from, oneWay, "neigh replace %s lladdr " + NOBODY + " dev eth0 nud permanent");
   }
 
-  /** It does again. */
+  /** Removes a partition that was created with the same arguments. */
   void mend(Set<String> from, boolean oneWay) {
     ways(from, oneWay, "neigh del %s dev eth0");
   }

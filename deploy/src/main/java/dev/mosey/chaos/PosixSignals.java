@@ -4,11 +4,11 @@ import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.util.List;
 
-/** Signals that Java has no word for. */
+/** Sends signals that the Java process API does not support. */
 final class PosixSignals {
   private PosixSignals() {}
 
-  /** Sends STOP or CONT; a process that has ended meanwhile is none to be sent to. */
+  /** Sends a signal such as STOP or CONT, skipping processes that have exited. */
   static void send(String signal, List<ProcessHandle> processes) {
     for (ProcessHandle each : processes) {
       if (each.isAlive()) {

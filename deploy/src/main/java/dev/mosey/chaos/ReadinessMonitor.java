@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks every node all the time whether it is ready, and remembers when it was not. */
+/** Polls the readiness of every node and records the outages. */
 final class ReadinessMonitor implements AutoCloseable {
   private static final Duration ANSWER = Duration.ofMillis(500);
   private static final long EVERY_MILLIS = 200;
@@ -19,10 +19,10 @@ final class ReadinessMonitor implements AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * A node was not ready.
+   * A period in which a node was not ready.
    *
-   * @param from when it was ready last, by the machine's clock in seconds
-   * @param to when it was ready again
+   * @param from the uptime in seconds at which the node was last ready
+   * @param to the uptime at which it was ready again
    */
   record Gap(String node, double from, double to) {
     boolean meets(String other, double begin, double end) {
@@ -30,7 +30,7 @@ final class ReadinessMonitor implements AutoCloseable {
     }
   }
 
-  /** Begins to ask. */
+  /** Starts one polling thread per node. */
   ReadinessMonitor(List<ChaosNode> nodes, AuthenticatedClient access) {
     this.access = access;
     for (ChaosNode node : nodes) {
@@ -78,7 +78,7 @@ final class ReadinessMonitor implements AutoCloseable {
     gaps.add(gap);
   }
 
-  /** All that was seen so far. */
+  /** Returns the outages recorded so far. */
   synchronized List<Gap> gaps() {
     return List.copyOf(gaps);
   }

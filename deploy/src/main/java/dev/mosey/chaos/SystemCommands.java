@@ -4,14 +4,14 @@ import dev.mosey.demo.DemoFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** Short commands of the system. */
+/** Runs short system commands. */
 final class SystemCommands {
   private SystemCommands() {}
 
-  /** How a command ended, and all that it said. */
+  /** A command's exit status and its combined stdout and stderr. */
   record Said(int status, String text) {}
 
-  /** Runs one to its end. */
+  /** Runs a command and waits for it to exit. */
   static Said run(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -26,12 +26,11 @@ final class SystemCommands {
     }
   }
 
-  /** Whether a command is there, and ends well. */
+  /** True if the command exists and exits with 0. */
   static boolean has(String... command) {
     return run(command).status() == 0;
   }
 
-  /** Whether we may do everything here. */
   static boolean isRoot() {
     return run("id", "-u").text().equals("0");
   }

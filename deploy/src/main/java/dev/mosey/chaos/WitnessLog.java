@@ -8,18 +8,20 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the jobs wrote down themselves, in one file outside of the cluster: each line is appended in
- * one write, so that the file's order is the order of what happened. The clock is the machine's.
+ * A log that the tasks write themselves, independently of the cluster. Each line is appended in one
+ * write, so the file order is the order of events. Timestamps are the system uptime.
  */
 final class WitnessLog {
   /**
-   * A job that is seen; arguments: file, steps, seconds of a step. Its lock shows two at once; only
-   * one that saves may still have it for a second, when it was killed for its lease and is in a
-   * write to a disk that waits. Asked to leave where it can save, it does so between two steps; on
-   * a full disk it can't, and stays. Each line of output says which incarnation has written it; one
-   * that can't be written is a failure. A fourth argument is the status with which it fails. A live
-   * job takes its lock only briefly in each step, because it cannot be checkpointed while it holds
-   * one.
+   * A job that logs its own progress. Arguments: the log file, the number of steps, the seconds per
+   * step, and optionally the exit status to fail with.
+   *
+   * <p>A lock detects concurrent attempts. A checkpointing job may hold it for a second after its
+   * lease expired, if it was killed during a write to a stalled disk. A live job takes the lock
+   * only briefly in each step, because it cannot be checkpointed while holding one.
+   *
+   * <p>On request, the job checkpoints between two steps and exits; on a full disk it keeps
+   * running. Each output line names the attempt that wrote it, and a failed write fails the job.
    */
   static final String SCRIPT =
       """
@@ -63,71 +65,71 @@ final class WitnessLog {
       exit "$status"
       """;
 
-  /** The script's name where it is brought along. */
+  /** The script's file name when it is sent as an input file. */
   static final String BROUGHT = "witness.sh";
 
-  /** There the file with its output is called by its id and this. */
+  /** Appended to the task id to name the result file. */
   static final String LEFT_BEHIND = ".out";
 
-  /** Status of those that fail, and how often they are tried again. */
+  /** The exit status of jobs that fail on purpose. */
   static final int FAILURE = 3;
 
   static final int RETRIES = 1;
 
   private WitnessLog() {}
 
-  /** What kind of work it is. */
+  /** The kind of test job. */
   enum Kind {
-    /** Begins again wherever it comes. */
+    /** Restarts from the beginning on each host. */
     RESTART,
-    /** Saves itself. */
+    /** Writes its own checkpoints. */
     CHECKPOINT,
-    /** {@link WitnessProgram}. */
+    /** Runs {@link WitnessProgram}. */
     JAVA,
-    /** Is moved without knowing: it says always which incarnation it began as. */
+    /** Migrates transparently, so it always logs the attempt number that it started with. */
     LIVE,
-    /** Runs once at most, and is lost with its host. */
+    /** Runs at most once, and is lost if its host fails. */
     ONCE,
-    /** Fails whenever it has come to its end, and is tried again. */
+    /** Always fails after its last step, and is retried. */
     FAILING,
-    /** Is brought to its host itself, and its output is a file that is brought back. */
+    /** Receives its script as an input file and returns its output as a result file. */
     FILES,
     /** Writes its output to its home's disk, through a mount if it runs elsewhere. */
     MOUNTED,
-    /** Is live and appends to a file of its home from other nodes, so a loss needs a rollback. */
+    /** Migrates live and appends to a file on its home, so losing the host requires a rollback. */
     MOUNTED_LIVE
   }
 
-  /** What happened to an incarnation. */
+  /** An event in the life of an attempt. */
   enum Word {
     START,
     STEP,
-    /** It has saved and leaves. */
+    /** The attempt has checkpointed and is exiting. */
     LEFT,
     END,
-    /** It has come to its end and fails. */
+    /** The attempt has run all steps and fails on purpose. */
     FAILED,
     TWICE;
 
-    /** Whether no more is to come of the incarnation. */
+    /** True if the attempt exits after this event. */
     boolean isLast() {
       return this == LEFT || this == END || this == FAILED;
     }
   }
 
   /**
-   * One line.
+   * One log entry.
    *
-   * @param seconds of the machine's clock
-   * @param id process
-   * @param step that is done, or from which it begins
+   * @param seconds the system uptime
+   * @param id the task id
+   * @param step the completed step, or the step at which the attempt starts
    */
   record Line(double seconds, Word word, String id, int incarnation, String host, int step) {}
 
   /**
-   * All that was written, in order.
+   * Returns all entries in order.
    *
-   * @throws IOException when it can't be read, or has a line that the script does not write
+   * @throws IOException if the file cannot be read or has a malformed line
    */
   static List<Line> read(Path file) throws IOException {
     List<Line> lines = new ArrayList<>();

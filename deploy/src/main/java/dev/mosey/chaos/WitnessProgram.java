@@ -11,19 +11,19 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * {@link WitnessLog#SCRIPT} as a program; the same arguments. Where it runs, it says so with its
- * first step there.
+ * The Java equivalent of {@link WitnessLog#SCRIPT}, with the same arguments. Logs a start event in
+ * the first step of each attempt.
  */
 public final class WitnessProgram implements Program<WitnessProgram.State> {
   private int saidBy;
 
   /**
-   * Where it is.
+   * The progress of the program.
    *
-   * @param log that it writes to
-   * @param step the next, from 1
-   * @param steps in all
-   * @param pauseMillis that a step takes
+   * @param log the path of the witness log
+   * @param step the next step, starting at 1
+   * @param steps the total number of steps
+   * @param pauseMillis the duration of one step
    */
   public record State(String log, int step, int steps, long pauseMillis) {}
 
@@ -44,7 +44,7 @@ public final class WitnessProgram implements Program<WitnessProgram.State> {
       saidBy = context.incarnation();
       say("start", state, context);
     }
-    // sleeps because that is its work: to take its time without taking the processor
+    // sleeps because a step should take time without using the CPU
     Thread.sleep(state.pauseMillis());
     say("step", state, context);
     context.println(state.step() + " of " + state.steps() + " by " + context.incarnation());

@@ -1,5 +1,5 @@
 /**
- * Trouble on purpose: five nodes under work, faults drawn from a seed, and a judge that reads what
- * the jobs themselves wrote down outside of the cluster.
+ * The chaos test: five nodes under load, faults drawn from a seed, and a checker that reads a log
+ * written by the tasks themselves.
  */
 package dev.mosey.chaos;

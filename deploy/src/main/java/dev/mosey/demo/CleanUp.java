@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Removes what a run has set up, once: when it is closed, or else when the run is interrupted. Then
- * the last goes first, since nodes can't be stopped when their network is gone.
+ * A cleanup action that runs once, on close or else at JVM shutdown. At shutdown the actions run in
+ * reverse order, because nodes cannot be stopped once their network is gone.
  */
 public final class CleanUp implements AutoCloseable {
   private static final Run THIS_RUN = new Run();
@@ -14,7 +14,7 @@ public final class CleanUp implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(THIS_RUN::interrupt));
   }
 
-  /** All of one run. */
+  /** The cleanup actions of one run. */
   static final class Run {
     private final Deque<CleanUp> all = new ArrayDeque<>();
     private boolean interrupted;
@@ -44,9 +44,9 @@ public final class CleanUp implements AutoCloseable {
   private boolean closed;
 
   /**
-   * To be made before what it removes.
+   * Registers the action. Call this before creating the resource that it removes.
    *
-   * @throws DemoFailure when the run was interrupted: what is set up now would stay
+   * @throws DemoFailure if shutdown has begun, because the resource would leak
    */
   public CleanUp(Runnable removal) {
     this(THIS_RUN, removal);
@@ -57,7 +57,7 @@ public final class CleanUp implements AutoCloseable {
     run.add(this);
   }
 
-  /** Who comes second waits until it is done. */
+  /** Runs the action. A concurrent caller blocks until the action has completed. */
   @Override
   public synchronized void close() {
     if (!closed) {

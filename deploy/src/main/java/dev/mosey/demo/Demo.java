@@ -17,24 +17,22 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Three nodes on separate machines take real work, share it, move it while it runs, lose a node and
- * still return every result.
+ * Demonstrates load balancing, migration and recovery from node loss on three separate machines.
  *
  * <ol>
- *   <li>three nodes form a cluster;
- *   <li>a pipeline of standard tools, which knows nothing of it, crosses all three;
- *   <li>an array of commands compresses and hashes files that only alpha has; half way the node
- *       with the pipeline is killed with -9, and the pipeline goes on from its last checkpoint;
- *   <li>a java program of several tasks starts on one node while the other takes no guests, and
- *       spreads when it does;
- *   <li>every result is compared with what is known of it.
+ *   <li>Three nodes form a cluster.
+ *   <li>An unmodified shell pipeline migrates across the nodes.
+ *   <li>An array compresses and hashes files that exist only on alpha. Halfway through, the
+ *       pipeline's node is killed, and the pipeline resumes from its last checkpoint.
+ *   <li>The tasks of a Java job start on one node, and spread once a second node is unblocked.
+ *   <li>Every result is compared with its expected value.
  * </ol>
  */
 public final class Demo {
   private static final int BOARDS = 2;
   private static final int ROUNDS_MAX = 8;
 
-  /** It ends on the node that will be lost. */
+  /** The pipeline's migration targets, ending on the node that will be killed. */
   private static final List<String> WAY = List.of("beta", "gamma");
 
   private static final List<String> WAY_FROM_BETA = List.of("alpha", "gamma");
@@ -54,8 +52,8 @@ public final class Demo {
   }
 
   /**
-   * Runs the demo: the first argument is the distribution's folder. Exits with 0 only if all of it
-   * worked.
+   * Runs the demo with the distribution in the first argument. Exits with 0 only if all steps
+   * succeed.
    */
   public static void main(String[] arguments) throws IOException {
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
@@ -83,15 +81,13 @@ public final class Demo {
     System.exit(status);
   }
 
-  /**
-   * JDK 25 still returns null where standard input is no terminal, whatever its documentation says.
-   */
+  /** Despite its documentation, JDK 25 returns a null console if stdin is not a terminal. */
   @SuppressWarnings("SystemConsoleNull")
   private static boolean isTerminal() {
     return System.console() != null && System.console().isTerminal();
   }
 
-  /** Does it all; returns the last line. */
+  /** Runs all stages and returns the summary line. */
   private String run() throws IOException, InterruptedException {
     Path jdk = Path.of(System.getProperty("java.home"));
     List<Path> files = DemoWork.files(jdk);
@@ -114,7 +110,7 @@ public final class Demo {
     return compare(boards, pipeline, compressing, files, expected);
   }
 
-  /** Returns null where this machine does not allow it, and says so. */
+  /** Starts and migrates the pipeline. Returns its id, or null if live migration is unavailable. */
   private String crossAllNodes() throws InterruptedException {
     JsonNode able = shell.json("features", "alpha").path("items").path(0);
     if (!able.path("labels").toString().contains("live")) {
@@ -157,7 +153,7 @@ public final class Demo {
     return id;
   }
 
-  /** The pipeline does not end before this file is there, however slow the rest is. */
+  /** The pipeline waits for this file, so that it is still running when its node is killed. */
   private Path killed() {
     return directory.resolve("killed");
   }
@@ -167,8 +163,8 @@ public final class Demo {
   }
 
   /**
-   * Runs boards until the balancer has migrated one. On a machine that is busy with other work, the
-   * boards can finish before a migration pays off.
+   * Submits N-queens jobs until the balancer has migrated a task. On a busy machine, a job can
+   * finish before a migration pays off.
    */
   private String spread() throws InterruptedException {
     for (int round = 0; round < ROUNDS_MAX; round++) {
@@ -342,7 +338,7 @@ public final class Demo {
     return all;
   }
 
-  /** Running tasks of a job, or of all when it is null, by host. */
+  /** Counts running tasks by host, for one job or, if the id is null, for all jobs. */
   private Map<String, Integer> runningBy(String id) {
     Map<String, Integer> running = new TreeMap<>();
     for (JsonNode process : shell.json("mosps").path("items")) {
@@ -384,7 +380,7 @@ public final class Demo {
       if (onTerminal) {
         progress(far.get());
       }
-      // sleeps because it asks the cluster again and again, as a user at a terminal would
+      // sleeps because it polls the cluster, as a user at a terminal would
       Thread.sleep(300);
     }
   }
@@ -393,7 +389,7 @@ public final class Demo {
     return done(id) + " of " + all + " files; " + running();
   }
 
-  /** What runs where now. */
+  /** Describes the number of running tasks on each host. */
   private String running() {
     Map<String, Integer> running = runningBy(null);
     return running.isEmpty() ? "nothing is running yet" : "running: " + DemoTables.words(running);

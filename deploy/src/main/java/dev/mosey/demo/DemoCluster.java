@@ -69,7 +69,7 @@ final class DemoCluster implements AutoCloseable {
     return shell;
   }
 
-  /** Returns where the caller finds the directory in which jobs are submitted. */
+  /** Returns the directory in which jobs are submitted, as seen from outside the machines. */
   Path workingDirectory() {
     return workingDirectory;
   }
@@ -82,7 +82,7 @@ final class DemoCluster implements AutoCloseable {
             Path.of(System.getProperty("mosey.home")).relativize(file));
   }
 
-  /** Kills a node with SIGKILL; on a machine of its own, together with its jobs. */
+  /** Kills a node with SIGKILL. On a separate machine, its tasks are killed too. */
   void kill(String name) throws IOException {
     if (unavailable == null) {
       machines.powerOff(name);

@@ -1,8 +1,8 @@
 package dev.mosey.demo;
 
-/** Something that the demo promised did not happen; the message says what. */
+/** Thrown when a step of the demo, a benchmark or the chaos test fails. */
 public final class DemoFailure extends RuntimeException {
-  /** With a sentence for the user. */
+  /** Creates a failure with a message for the user. */
   public DemoFailure(String message) {
     super(message);
   }

@@ -8,16 +8,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The tables at the demo's end: what ran where, what moved, how long it stood still. */
+/** Prints the demo's summary tables of jobs, migrations and downtimes. */
 final class DemoTables {
   private final List<JsonNode> tasks;
 
-  /** Of these tasks, each as {@code mosq show -o json} has it. */
+  /** Takes the tasks in the format of {@code mosq show -o json}. */
   DemoTables(List<JsonNode> tasks) {
     this.tasks = tasks;
   }
 
-  /** A line for each job. */
+  /** Prints one row per job. */
   void printJobs(List<String> jobs) {
     System.out.printf(
         "%n%-9s %-9s %5s  %-26s %5s %8s %6s %6s%n",
@@ -48,7 +48,7 @@ final class DemoTables {
     }
   }
 
-  /** A line for each move. */
+  /** Prints one row per migration. */
   void printMoves() {
     System.out.printf("%n%-9s %-17s %8s  %s%n", "MOVED", "FROM, TO", "PAUSE ms", "WHY");
     for (JsonNode task : tasks) {
@@ -82,7 +82,7 @@ final class DemoTables {
     return sum;
   }
 
-  /** From a job's submit to the end of its last task. */
+  /** Returns the time from a job's submission until its last task finished. */
   private double tookSeconds(String job) {
     double longest = 0;
     for (JsonNode task : of(job)) {
@@ -97,7 +97,7 @@ final class DemoTables {
     return tasks.stream().filter(task -> task.path("job").asText().equals(job)).toList();
   }
 
-  /** {@code alpha 3, beta 1}. */
+  /** Formats counts as {@code alpha 3, beta 1}. */
   static String words(Map<String, Integer> hosts) {
     StringBuilder words = new StringBuilder();
     hosts.forEach(

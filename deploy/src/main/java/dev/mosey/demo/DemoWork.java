@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 
-/** The demo's input and what must come of it: a pipeline, files of the JDK, a board of queens. */
+/** The demo's workloads and their expected results: a pipeline, file compression and N-queens. */
 final class DemoWork {
-  /** Compresses one file at four levels and hashes what comes out. */
+  /** Compresses one file at four levels and hashes the output. */
   static final String COMPRESS =
       "for level in 1 4 6 9; do gzip -n -$level -c \"$1\"; done | sha256sum";
 
-  /** Size of the board, and the number of solutions, which is known. */
+  /** The board size, for which the number of solutions is known. */
   static final int QUEENS = 16;
 
   static final String QUEENS_SOLUTIONS = "16 queens: 14772512 ways";
@@ -31,7 +31,7 @@ final class DemoWork {
 
   private static final long LARGE_BYTES = 4L << 20;
 
-  /** Each part takes a second or so; its processes come and go, and none knows that it moves. */
+  /** An ordinary shell loop whose iterations each take about a second and spawn new processes. */
   static final String PIPELINE =
       ("for part in $(seq %d); do seq -f \"$part %%.0f\" %d | xz -1 | xz -d | sha256sum;"
               + " sleep 1; done")
@@ -39,7 +39,7 @@ final class DemoWork {
 
   private DemoWork() {}
 
-  /** What the pipeline prints. */
+  /** Returns the expected output of the pipeline. */
   static String hashed() {
     List<String> lines = new ArrayList<>();
     for (int part = 1; part <= PARTS; part++) {
@@ -62,7 +62,7 @@ final class DemoWork {
     }
   }
 
-  /** Files of a JDK's lib folder that are of a middling size; sorted. */
+  /** Returns the medium-sized files in a JDK's lib directory, sorted. */
   static List<Path> files(Path jdk) throws IOException {
     try (Stream<Path> files = Files.walk(jdk.resolve("lib"))) {
       return files.filter(Files::isRegularFile).filter(DemoWork::worthwhile).sorted().toList();
@@ -75,9 +75,9 @@ final class DemoWork {
   }
 
   /**
-   * The same work done here, one file after the other: what each must print.
+   * Computes each file's expected hash sequentially, without Mosey.
    *
-   * @param far told before each file how many are done
+   * @param far receives the number of completed files before each file is processed
    */
   static Map<Path, String> locally(List<Path> files, IntConsumer far)
       throws IOException, InterruptedException {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Types commands as a user would: the programs of the built distribution, in a key and data
- * directory of the demo's own.
+ * Runs the commands of the built distribution as a user would, with private key and data
+ * directories.
  */
 public final class Shell {
   private static final long PATIENCE_SECONDS = 150;
@@ -27,17 +27,19 @@ public final class Shell {
   private final Path directory;
 
   /**
-   * Types nothing yet.
+   * Creates a shell.
    *
-   * @param programs the folder of the programs
-   * @param directory where they are typed, and where their standard error goes
-   * @param environment over that of this process
+   * @param programs the directory of the executables
+   * @param directory the working directory, which also receives the stderr file
+   * @param environment variables that override those of this process
    */
   public Shell(Path programs, Path directory, Map<String, String> environment) {
     this(programs, List.of(), directory, environment);
   }
 
-  /** Creates a shell that runs every command behind a prefix, which finds it in its own PATH. */
+  /**
+   * Creates a shell that runs every command through a wrapper, which resolves it in its own PATH.
+   */
   Shell(Path programs, List<String> prefix, Path directory, Map<String, String> environment) {
     this.programs = programs;
     this.prefix = List.copyOf(prefix);
@@ -45,7 +47,9 @@ public final class Shell {
     this.environment = environment;
   }
 
-  /** Variables that give key, data and settings folders of their own, which are made there. */
+  /**
+   * Creates private key, data and settings directories and returns the variables that select them.
+   */
   public static Map<String, String> placesIn(Path directory) throws IOException {
     Map<String, String> environment = new HashMap<>();
     for (String place :
@@ -56,9 +60,7 @@ public final class Shell {
     return environment;
   }
 
-  /**
-   * What a command said on standard output; a command that fails ends the demo with what it said.
-   */
+  /** Runs a command and returns its stdout. Throws with the command's output if it fails. */
   public String run(String... command) {
     Path stderr = directory.resolve("stderr");
     List<String> words = new ArrayList<>(Arrays.asList(command));
@@ -96,10 +98,7 @@ public final class Shell {
     }
   }
 
-  /**
-   * The command as {@link #run} types it, not yet started; its programs are first in its {@code
-   * PATH}.
-   */
+  /** Returns a process builder for the command, with the distribution first in its {@code PATH}. */
   public ProcessBuilder builder(String... command) {
     List<String> words = new ArrayList<>(Arrays.asList(command));
     Path own = programs.resolve(command[0]);
@@ -112,7 +111,7 @@ public final class Shell {
     return builder;
   }
 
-  /** The same command with {@code -o json}, parsed. */
+  /** Runs a command with {@code -o json} and parses its output. */
   public JsonNode json(String... command) {
     String[] words = Arrays.copyOf(command, command.length + 2);
     words[command.length] = "-o";

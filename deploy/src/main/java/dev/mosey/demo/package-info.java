@@ -1,2 +1,2 @@
-/** The demo: real work through the commands that a user types, on three nodes of this machine. */
+/** The demo, which runs real workloads on three local nodes through the command-line tools. */
 package dev.mosey.demo;

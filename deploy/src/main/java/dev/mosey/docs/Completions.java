@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Completions for bash, zsh and fish. What can stand somewhere depends on the operands before it,
- * and of a list with commas the last item is completed.
+ * Generates completion scripts for bash, zsh and fish. The candidates depend on the preceding
+ * operands. In a comma-separated list, the last item is completed.
  */
 final class Completions {
   private static final String ASK_IDS = "mosq listall -a -o quiet --limit 200 2>/dev/null";
@@ -89,7 +89,7 @@ final class Completions {
     return all;
   }
 
-  /** A command and, for a tool with verbs, the pattern of the words that name it. */
+  /** Returns a shell case pattern that matches all names of the subcommand. */
   private static String pattern(Command<?> verb) {
     return String.join("|", acceptedNames(verb));
   }
@@ -106,7 +106,7 @@ final class Completions {
     return String.join(" ", words);
   }
 
-  /** The names of those whose value is the next word. */
+  /** Returns the names of the options that take the next argument as their value. */
   private static String withValue(List<Option> options) {
     return words(options.stream().filter(Completions::takesNextWord).toList());
   }
@@ -121,7 +121,7 @@ final class Completions {
 
   // ------------------------------------------------------------------ bash
 
-  /** For bash. */
+  /** Returns the completion script for bash. */
   String bash() {
     StringBuilder s = new StringBuilder();
     String f = functionName();
@@ -189,7 +189,7 @@ final class Completions {
     };
   }
 
-  /** For bash and zsh. */
+  /** Returns a bash or zsh expression that expands to the candidates. */
   private static String candidates(Values values) {
     String words = String.join(" ", values.words());
     return switch (values.kind()) {
@@ -201,7 +201,7 @@ final class Completions {
 
   // ------------------------------------------------------------------- zsh
 
-  /** For zsh. */
+  /** Returns the completion script for zsh. */
   String zsh() {
     StringBuilder s = new StringBuilder();
     s.append("#compdef ").append(tool.name()).append('\n');
@@ -212,7 +212,7 @@ final class Completions {
     } else {
       s.append("  local context state line verbs\n  typeset -A opt_args\n");
       List<String> specs = zshOptions(tool);
-      specs.add("(-)1: :->verb"); // what follows is the verb's
+      specs.add("(-)1: :->verb"); // the remaining arguments belong to the subcommand
       specs.add("*:: :->rest");
       zshArguments(s, "  ", " -C", specs);
       s.append("  case $state in\n    verb)\n      verbs=(\n");
@@ -233,7 +233,7 @@ final class Completions {
     return s.toString();
   }
 
-  /** For zsh, under another name of the tool. */
+  /** Returns the zsh completion script for an alias of the tool. */
   String zshAlias(String alias) {
     return "#compdef "
         + alias
@@ -253,7 +253,7 @@ final class Completions {
   private List<String> zshCommand(Command<?> command) {
     List<String> specs = zshOptions(command);
     if (command.stopsAtOperand()) {
-      // What follows the program is completed as if it were typed alone.
+      // Complete the program's arguments as a command line of their own.
       specs.add("(-)1:command:_command_names -e");
       specs.add("*::argument:_normal");
       return specs;
@@ -280,7 +280,7 @@ final class Completions {
           specs.add(spec + help);
           continue;
         }
-        // A value may be in the same word; one that may be left out can only be there.
+        // A value may be attached to its option, and an optional value must be.
         boolean apart = takesNextWord(option);
         spec += name.startsWith("--") ? "=" : apart ? "+" : "";
         String values = zshValues(option.values(), option.isList());
@@ -315,7 +315,7 @@ final class Completions {
 
   // ------------------------------------------------------------------ fish
 
-  /** For fish. */
+  /** Returns the completion script for fish. */
   String fish() {
     StringBuilder s = new StringBuilder();
     s.append("# Completions of ").append(tool.name()).append(" for fish.\n");
@@ -337,22 +337,22 @@ final class Completions {
     return s.toString();
   }
 
-  /** For fish, under another name of the tool: it looks for a file of each name. */
+  /** Returns the fish completion script for an alias. Fish needs one file per command name. */
   String fishAlias(String alias) {
     return "complete -c " + alias + " -f -w " + tool.name() + "\n";
   }
 
   /**
-   * What can stand at each place.
+   * Appends the completions for each operand position.
    *
-   * @param when in which case, or empty
-   * @param before how many words name the command beside the tool
+   * @param when the fish condition under which they apply, or empty
+   * @param before the number of subcommand words before the operands
    */
   private void fishOperands(StringBuilder s, Command<?> command, String when, int before) {
     String options = withValue(options(command));
     String begin = "complete -c " + tool.name();
     if (command.stopsAtOperand()) {
-      // Its own options end where one is short.
+      // The fish helper stops parsing its own options at the first short option.
       s.append(begin).append(when.isEmpty() ? "" : " -n '" + when + "'");
       s.append(" -a '(__fish_complete_subcommand --fcs-skip=").append(before + 1);
       s.append(" -o ").append(options).append(")'\n");

@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes {@code man/man1/TOOL.1}, {@code completions/bash/TOOL}, {@code completions/zsh/_TOOL} and
- * {@code completions/fish/TOOL.fish} below the directory that its argument names.
+ * Generates {@code man/man1/TOOL.1}, {@code completions/bash/TOOL}, {@code completions/zsh/_TOOL}
+ * and {@code completions/fish/TOOL.fish} for every command.
  */
 public final class GenerateDocs {
   private GenerateDocs() {}
 
-  /** Writes them; the argument is the directory. */
+  /** Takes the output directory as its only argument. */
   public static void main(String[] arguments) throws IOException {
     if (arguments.length != 1) {
       System.err.println("usage: GenerateDocs DIRECTORY");
@@ -27,7 +27,7 @@ public final class GenerateDocs {
     write(Path.of(arguments[0]));
   }
 
-  /** Writes them below a directory. */
+  /** Writes all manual pages and completion scripts under the directory. */
   static void write(Path directory) throws IOException {
     for (Command<?> program : programs()) {
       write(directory, program);
@@ -48,7 +48,7 @@ public final class GenerateDocs {
     return programs;
   }
 
-  /** Whatever can be typed. */
+  /** Returns all of Mosey's own commands. */
   public static List<Command<?>> programs() {
     List<Command<?>> programs = new ArrayList<>();
     programs.add(MosdOptions.command());

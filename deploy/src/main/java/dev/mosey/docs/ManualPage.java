@@ -8,7 +8,7 @@ import dev.mosey.protocol.option.Option;
 import java.util.List;
 import java.util.Locale;
 
-/** A manual page in roff, with the macros of man(7). */
+/** Renders a command's manual page in roff, using the man(7) macros. */
 final class ManualPage {
   private final StringBuilder page = new StringBuilder();
   private final Command<?> tool;
@@ -17,7 +17,7 @@ final class ManualPage {
     this.tool = tool;
   }
 
-  /** The page of a program. */
+  /** Returns the roff source of the command's page. */
   static String of(Command<?> tool) {
     ManualPage manual = new ManualPage(tool);
     manual.write();
@@ -157,7 +157,7 @@ final class ManualPage {
     page.append(line).append('\n');
   }
 
-  /** Text that roff takes as it is. */
+  /** Escapes text so that roff prints it literally. */
   static String text(String plain) {
     String escaped =
         plain

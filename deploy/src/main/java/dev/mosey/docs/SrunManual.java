@@ -6,7 +6,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import java.util.List;
 
-/** Describes {@code srun} for its manual page. It is a shell script and has no command model. */
+/** Describes {@code srun}, a shell script without a command model, for its manual page. */
 final class SrunManual {
   private SrunManual() {}
 

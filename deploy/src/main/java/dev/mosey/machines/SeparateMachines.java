@@ -27,10 +27,10 @@ public final class SeparateMachines implements AutoCloseable {
   /** The user's home directory on every machine. */
   public static final Path HOME = Path.of("/home", "user");
 
-  /** Where every machine has the Mosey distribution. */
+  /** The path of the Mosey distribution on every machine. */
   public static final Path DISTRIBUTION = Path.of("/home", "software", "mosey");
 
-  /** Where every machine has the JDK. */
+  /** The path of the JDK on every machine. */
   public static final Path JDK = DISTRIBUTION.resolveSibling("jdk");
 
   private static final String USER = "mosey-user";
@@ -46,7 +46,7 @@ public final class SeparateMachines implements AutoCloseable {
   private final Path memory;
   private final List<String> names;
 
-  /** The directories that all machines see: from the path inside to the real path. */
+  /** Maps the in-machine path of each shared directory to its real path. */
   private final Map<Path, Path> mounts = new LinkedHashMap<>();
 
   /**
@@ -120,7 +120,7 @@ public final class SeparateMachines implements AutoCloseable {
     return command;
   }
 
-  /** Returns where the caller finds a file of a machine's home or temporary directories. */
+  /** Returns the real path of a file in a machine's home or temporary directories. */
   public Path file(String name, Path inside) {
     return directory.resolve(name).resolve(inside.getRoot().relativize(inside));
   }

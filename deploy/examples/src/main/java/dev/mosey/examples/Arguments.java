@@ -2,7 +2,7 @@ package dev.mosey.examples;
 
 import java.util.List;
 
-/** Reads arguments and says in a line what is wrong with them. */
+/** Parses numeric arguments, with a one-line error message for invalid values. */
 final class Arguments {
   private Arguments() {}
 
@@ -22,7 +22,7 @@ final class Arguments {
         return number;
       }
     } catch (NumberFormatException notANumber) {
-      // The same sentence says what was expected.
+      // Falls through to the out-of-range error, which states the expected value.
     }
     throw new IllegalArgumentException(wanted + ", not '" + given + "'");
   }

@@ -7,15 +7,14 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Prices an Asian call option (paid on the average price of the year) by Monte Carlo simulation,
- * with the standard error, and beside it the plain European call, whose exact price is known: so
- * the figure can be judged.
+ * Prices an Asian call option (paid on the year's average price) by Monte Carlo simulation, with
+ * the standard error. Also prices the plain European call, whose exact price is known, as a check.
  *
- * <p>The random numbers are a function of the state, and all functions are those of {@link
- * StrictMath}: a run that moved prints, digit for digit, what an unmoved run prints.
+ * <p>The random numbers depend only on the state, and all functions come from {@link StrictMath},
+ * so the output is identical whether or not the program migrates.
  *
  * <p>Arguments: the number of paths (1 to 10^12), and optionally the seed. Price and strike are
- * 100, rate 3 %, volatility 20 %, one year of 50 dates.
+ * 100, the rate is 3 %, the volatility is 20 %, and the year has 50 dates.
  */
 public final class OptionPrice implements Program<OptionPrice.State> {
   private static final int PATHS_PER_STEP = 2_000;
@@ -27,15 +26,15 @@ public final class OptionPrice implements Program<OptionPrice.State> {
   private static final double DATE_YEARS = 1.0 / DATES;
 
   /**
-   * Where the simulation is.
+   * The progress of the simulation.
    *
-   * @param paths how many are wanted
-   * @param done how many are simulated
-   * @param random state of the random numbers
-   * @param asian sum of the discounted pay-offs
-   * @param asianSquares sum of their squares
-   * @param european the same for the European call
-   * @param europeanSquares the same for the European call
+   * @param paths the total number of paths to simulate
+   * @param done the number of paths simulated so far
+   * @param random the state of the random number generator
+   * @param asian the sum of the Asian call's discounted payoffs
+   * @param asianSquares the sum of the squares of those payoffs
+   * @param european the sum of the European call's discounted payoffs
+   * @param europeanSquares the sum of the squares of those payoffs
    */
   public record State(
       long paths,
@@ -101,7 +100,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
     return Step.done();
   }
 
-  /** Mean and standard error. */
+  /** Formats the mean and its standard error. */
   private static String figure(double sum, double squares, long count) {
     double mean = sum / count;
     double variance = Math.max(squares / count - mean * mean, 0);
@@ -109,8 +108,8 @@ public final class OptionPrice implements Program<OptionPrice.State> {
   }
 
   /**
-   * Normally distributed numbers, two at a time (polar method of Box and Muller, after Marsaglia),
-   * from a 64-bit counter scrambled by the finalizer of SplitMix64 (Steele, Lea, Flood 2014).
+   * Generates normally distributed numbers in pairs (Marsaglia's polar method) from a 64-bit
+   * counter scrambled by the SplitMix64 finalizer (Steele, Lea, Flood 2014).
    */
   private static final class Normal {
     private static final long GOLDEN = 0x9e3779b97f4a7c15L;
@@ -121,7 +120,7 @@ public final class OptionPrice implements Program<OptionPrice.State> {
       this.counter = state;
     }
 
-    /** Only asked for after an even count of numbers, when there is no spare one. */
+    /** Must be called after an even number of draws, because the spare value is not saved. */
     long state() {
       return counter;
     }

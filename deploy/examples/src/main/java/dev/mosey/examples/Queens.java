@@ -6,9 +6,9 @@ import dev.mosey.program.Step;
 import java.util.List;
 
 /**
- * Counts the ways to put N queens on a board of N x N so that none attacks another, by branch and
- * bound. The search keeps its stack in arrays instead of on the Java stack: so it can stop after
- * any node and go on elsewhere.
+ * Counts the ways to place N non-attacking queens on an N x N board, by branch and bound. The
+ * search stack is held in arrays instead of on the Java stack, so the search can pause at any point
+ * and resume on another host.
  *
  * <p>Argument: N, 1 to 20. Known counts: 8 has 92, 12 has 14,200, 15 has 2,279,184.
  */
@@ -16,15 +16,15 @@ public final class Queens implements Program<Queens.State> {
   private static final int NODES_PER_STEP = 200_000;
 
   /**
-   * The search: for each row the columns not tried yet, and what the queens above attack.
+   * The search stack. Each array holds one column bitmask per row.
    *
-   * @param size N
-   * @param row the row to be filled next; -1 when all is done
-   * @param untried by row, a bit per column
-   * @param columns by row, columns taken above
-   * @param left by row, diagonals that run down to the left
-   * @param right by row, diagonals that run down to the right
-   * @param solutions found so far
+   * @param size the board size N
+   * @param row the next row to fill, or -1 when the search is complete
+   * @param untried the columns not tried yet
+   * @param columns the columns occupied in earlier rows
+   * @param left the squares attacked along down-left diagonals
+   * @param right the squares attacked along down-right diagonals
+   * @param solutions the number of solutions found so far
    */
   public record State(
       int size, int row, int[] untried, int[] columns, int[] left, int[] right, long solutions) {}
@@ -71,7 +71,7 @@ public final class Queens implements Program<Queens.State> {
       context.println(size + " queens: " + solutions + " ways");
       return Step.done();
     }
-    // The first row's untried columns say how far the search is: every branch is about as large.
+    // The branches are similar in size, so the first row's untried columns indicate progress.
     int firstLeft = Integer.bitCount(state.untried()[0]);
     context.progress((size - firstLeft - 1) * 100 / size + " %, " + solutions + " ways");
     return Step.next(

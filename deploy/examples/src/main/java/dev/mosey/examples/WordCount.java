@@ -21,25 +21,26 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Counts the words of all files in a tree and prints the most frequent. It opens a file anew in
- * each step and keeps only how far it has read: so it moves in the middle of a file. The tree must
- * be at the same path wherever it runs.
+ * Counts the words in all files of a directory tree and prints the most frequent. Each step reopens
+ * the current file at a saved offset, so the program can migrate in the middle of a file. The tree
+ * must have the same path on every host.
  *
- * <p>Arguments: the directory, and optionally how many words to print (20). A word is letters and
- * digits; what can't be read is named on standard error and left out; links are not followed.
+ * <p>Arguments: the directory, and optionally the number of words to print (default 20). A word
+ * consists of letters and digits. Unreadable files are reported on standard error and skipped.
+ * Symbolic links are not followed.
  */
 public final class WordCount implements Program<WordCount.State> {
   private static final int CHUNK_BYTES = 128 * 1024;
 
   /**
-   * How far it is.
+   * The progress of the count.
    *
-   * @param pending files and directories still to be read, the next one last
-   * @param offset bytes of the next one that are counted
-   * @param files how many are counted
-   * @param bytes how many are counted
-   * @param counts by word
-   * @param top how many words to print
+   * @param pending the stack of files and directories to read; the last entry is the current one
+   * @param offset the number of bytes already processed in the current file
+   * @param files the number of files processed
+   * @param bytes the total number of bytes processed
+   * @param counts the number of occurrences of each word
+   * @param top the number of words to print
    */
   public record State(
       List<String> pending,
@@ -90,7 +91,7 @@ public final class WordCount implements Program<WordCount.State> {
     }
   }
 
-  /** Files and directories, so that the first by name is read first. */
+  /** Lists files and subdirectories in reverse name order, so that the stack pops them in order. */
   private static List<String> entries(Path directory) throws IOException {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries
@@ -109,7 +110,7 @@ public final class WordCount implements Program<WordCount.State> {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       channel.position(state.offset());
       while (buffer.hasRemaining() && channel.read(buffer) >= 0) {
-        // Reads on until the chunk is full or the file ends.
+        // Keep reading until the chunk is full or the file ends.
       }
     }
     boolean last = buffer.hasRemaining();
@@ -129,7 +130,9 @@ public final class WordCount implements Program<WordCount.State> {
     return new State(state.pending(), offset, files, bytes, state.counts(), state.top());
   }
 
-  /** A chunk ends behind a blank, so that no word and no character is cut in two. */
+  /**
+   * Returns the position after the last space or newline, so that no word or character is split.
+   */
   private static int endOfWords(byte[] bytes, int length) {
     int end = length;
     while (end > 0 && bytes[end - 1] != ' ' && bytes[end - 1] != '\n') {

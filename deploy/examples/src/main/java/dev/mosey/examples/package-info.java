@@ -1,2 +1,2 @@
-/** Programs of real use that move while they run; each is one class, to be read and copied. */
+/** Example programs that can migrate while running. Each is a single class, meant to be copied. */
 package dev.mosey.examples;

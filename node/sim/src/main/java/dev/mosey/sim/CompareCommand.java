@@ -19,7 +19,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** {@code mosim compare}: all policies on the named workloads, over paired seeds. */
+/**
+ * Implements {@code mosim compare}, which runs policies on the named workloads with paired seeds.
+ */
 final class CompareCommand {
   static final Values POLICIES = Values.words(Simulation.POLICIES);
   static final Values WORKLOADS = Values.words(Workloads.NAMES);
@@ -94,7 +96,7 @@ final class CompareCommand {
     out.print(table(comparisons));
   }
 
-  /** What can be held to the baselines: something that ran beside them, more than once. */
+  /** Rejects {@code --check} unless the policy and all baselines run with at least two seeds. */
   private static void checkable(String checked, List<String> policies, int seeds) {
     Values.words(policies).check(CHECK.name(), checked);
     if (seeds < 2 || !policies.containsAll(Comparison.BASELINES)) {
@@ -163,7 +165,9 @@ final class CompareCommand {
         mark(comparison, policy, other));
   }
 
-  /** A balancer that is worse than doing nothing is news; that chance is worse is none. */
+  /**
+   * Returns the significance marker. Only a balancing policy is flagged as worse than a baseline.
+   */
   private static String mark(Comparison comparison, String policy, String other) {
     boolean news =
         Comparison.BASELINES.contains(other)

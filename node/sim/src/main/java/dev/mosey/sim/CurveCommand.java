@@ -21,7 +21,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** {@code mosim curve}: one tune at several values against makespan, slowdown and moves. */
+/**
+ * Implements {@code mosim curve}, which plots makespan, slowdown and migrations against one tune.
+ */
 final class CurveCommand {
   private static final Option TUNE =
       Option.value("--tune", "T", "Vary this tuning parameter (default: differential).");
@@ -52,12 +54,13 @@ final class CurveCommand {
   }
 
   /**
-   * One value under one workload.
+   * The results for one tune value and one workload.
    *
-   * @param makespanSeconds when the last task ended
-   * @param slowdown mean of (finish - arrival) / CPU demand
-   * @param movesPerTask moves done over tasks
-   * @param cameBackPart of all moves, those to where the process had left within a minute
+   * @param makespanSeconds the time at which the last task finished
+   * @param slowdown the mean of (finish - arrival) / CPU demand
+   * @param movesPerTask completed migrations per task
+   * @param cameBackPart the fraction of migrations to a node that the task had left within the last
+   *     minute
    */
   record Point(
       String workload,

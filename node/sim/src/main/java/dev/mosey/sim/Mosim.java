@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** {@code mosim}: simulates the balancer. */
+/** The entry point of {@code mosim}, the load balancer simulator. */
 public final class Mosim {
   static final int BROKEN = 1;
   private static final int WIDTH = 100;
@@ -38,7 +38,7 @@ public final class Mosim {
 
   private Mosim() {}
 
-  /** The model, from which help, manual page and completions come too. */
+  /** Returns the command model, which also generates the help, manual page and completions. */
   public static Command<SimulatorInvocation> command() {
     return Command.<SimulatorInvocation>named(
             "mosim", "Simulate the load balancer of a Mosey cluster")
@@ -83,7 +83,7 @@ public final class Mosim {
   /**
    * Runs one command line.
    *
-   * @param format how to print where that is not typed: what MOSEY_FORMAT says, or null
+   * @param format the default output format from MOSEY_FORMAT, or null
    * @return the exit status
    */
   public static int run(List<String> words, String format, PrintStream out, PrintStream err) {

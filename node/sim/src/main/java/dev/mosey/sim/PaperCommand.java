@@ -11,7 +11,9 @@ import dev.mosey.sim.gossip.GossipTrial;
 import java.util.List;
 import java.util.Map;
 
-/** {@code mosim paper}: published experiments, beside their published figures. */
+/**
+ * Implements {@code mosim paper}, which reproduces published experiments and compares the results.
+ */
 final class PaperCommand {
   private static final Values PAPERS = Values.words("opportunity-cost", "gossip");
   private static final Option SCENARIOS =

@@ -7,14 +7,14 @@ import dev.mosey.protocol.job.NodeLoss;
 import dev.mosey.protocol.job.Resources;
 import java.util.List;
 
-/** What is simulated asks for nothing but what matters there. */
+/** Builds minimal job specifications for the simulator and the explorer. */
 public final class PlainJob {
-  /** The usual one. */
+  /** The default job priority. */
   public static final int PRIORITY = 50;
 
   private PlainJob() {}
 
-  /** One without files, dependencies or a time limit. */
+  /** Returns a specification without files, dependencies or a time limit. */
   public static JobSpec of(
       String command,
       Resources request,

@@ -8,7 +8,7 @@ import dev.mosey.sim.explore.Fleet;
 import dev.mosey.sim.explore.FleetConfig;
 import java.util.stream.LongStream;
 
-/** {@code mosim protocol}: leases, moves and recovery of whole clusters under faults. */
+/** Implements {@code mosim protocol}, which tests leases, migration and recovery under faults. */
 final class ProtocolCommand {
   private static final long UPHEAVAL_MILLIS = 60_000;
   private static final double FAULTS_PER_NODE = 1.5;
@@ -34,11 +34,12 @@ final class ProtocolCommand {
   }
 
   /**
-   * What came of all seeds.
+   * The totals over all seeds.
    *
-   * @param ended jobs that came to their end, which all must
-   * @param restarts how often a job was given out again or moved
-   * @param broken promises; the first one ends the command, so none
+   * @param ended the number of finished jobs, which must be all jobs
+   * @param restarts the number of restarts and migrations
+   * @param broken the number of violated invariants; always 0, because a violation aborts the
+   *     command
    */
   record Sum(
       int nodes, long firstSeed, long seeds, long events, long ended, long restarts, int broken) {}

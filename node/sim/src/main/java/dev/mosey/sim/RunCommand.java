@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code mosim run}: one workload under one policy, or under all of them. */
+/** Implements {@code mosim run}, which simulates one workload under one or all policies. */
 final class RunCommand {
   static final Option NODES = Option.value("--nodes", "N", "Simulate N nodes (default: 16).");
   static final Option TUNES =
@@ -113,7 +113,7 @@ final class RunCommand {
     return Workloads.of(name, nodes, tasks, seed);
   }
 
-  /** Tunes as {@code differential=0.5,residency=10}. */
+  /** Parses and validates tunes of the form {@code differential=0.5,residency=10}. */
   static Map<String, String> tunes(String text) {
     Map<String, String> tunes = new TreeMap<>();
     for (String one : text.isBlank() ? new String[0] : text.split(",")) {

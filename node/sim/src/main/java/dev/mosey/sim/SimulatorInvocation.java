@@ -4,12 +4,12 @@ import dev.mosey.protocol.option.Parsed;
 import java.io.PrintStream;
 
 /**
- * One call of {@code mosim}.
+ * The arguments and output streams of one {@code mosim} invocation.
  *
- * @param in what was typed
- * @param json whether that is to be printed
- * @param out for the result
- * @param err for what else there is to say
+ * @param in the parsed command line
+ * @param json true to print JSON
+ * @param out the stream for results
+ * @param err the stream for diagnostics
  */
 record SimulatorInvocation(
     Parsed<SimulatorInvocation> in, boolean json, PrintStream out, PrintStream err) {}

@@ -1,2 +1,4 @@
-/** The simulator {@code mosim}: the live node's policy and gossip classes under virtual time. */
+/**
+ * The simulator {@code mosim}, which runs the daemon's policy and gossip classes in virtual time.
+ */
 package dev.mosey.sim;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Lines in columns: the first to the left, the others to the right. */
+/** A plain-text table with a left-aligned first column and right-aligned other columns. */
 public final class TextTable {
   private final List<String[]> lines = new ArrayList<>();
 
@@ -12,7 +12,7 @@ public final class TextTable {
     lines.add(heads);
   }
 
-  /** One more line; numbers with decimals are printed with two. */
+  /** Adds a row. Doubles are printed with two decimals. */
   public void add(Object... cells) {
     String[] line = new String[cells.length];
     for (int i = 0; i < cells.length; i++) {

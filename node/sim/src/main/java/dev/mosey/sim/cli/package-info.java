@@ -1,2 +1,2 @@
-/** What {@code mosim} prints. */
+/** Output formatting for {@code mosim}. */
 package dev.mosey.sim.cli;

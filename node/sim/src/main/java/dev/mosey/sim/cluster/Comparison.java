@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.stream.LongStream;
 
 /**
- * All policies on the same scenarios, pair by pair.
+ * A paired comparison of policies on identical scenarios.
  *
- * @param workload by name
- * @param outcomes by policy, in the order of the seeds
+ * @param workload the workload name
+ * @param outcomes the results of each policy, in seed order
  */
 public record Comparison(String workload, Map<String, List<SimulationResult>> outcomes) {
-  /** What moves nothing, and what any balancer must not be worse than. */
+  /** The policies that never migrate. A balancing policy must not do worse than these. */
   public static final List<String> BASELINES = List.of("static", "random", "round-robin");
 
   /** Runs one workload under these policies with the seeds 1 to {@code seeds}. */
@@ -40,12 +40,12 @@ public record Comparison(String workload, Map<String, List<SimulationResult>> ou
     return new Comparison(workload, outcomes);
   }
 
-  /** Mean slowdown of a policy. */
+  /** Returns the mean slowdown of a policy over all seeds. */
   public Estimate slowdown(String policy) {
     return Estimate.of(outcomes.get(policy).stream().map(SimulationResult::meanSlowdown).toList());
   }
 
-  /** By how much one policy's mean slowdown exceeds another's, seed by seed. */
+  /** Returns the paired difference by which one policy's mean slowdown exceeds another's. */
   public Estimate excess(String policy, String other) {
     List<Double> differences = new ArrayList<>();
     List<SimulationResult> ones = outcomes.get(policy);
@@ -56,19 +56,19 @@ public record Comparison(String workload, Map<String, List<SimulationResult>> ou
     return Estimate.of(differences);
   }
 
-  /** Whether two policies' mean slowdowns differ beyond chance; one seed proves nothing. */
+  /** True if the mean slowdowns differ significantly. Always false for a single seed. */
   public boolean differ(String policy, String other) {
     Estimate excess = excess(policy, other);
     return outcomes.get(policy).size() > 1 && Math.abs(excess.mean()) > excess.halfWidth();
   }
 
-  /** Whether a policy is worse beyond chance than the best baseline that ran. */
+  /** True if the policy is significantly worse than the best baseline in this comparison. */
   public boolean worseThanBaselines(String policy) {
     String best = bestBaseline();
     return best != null && differ(policy, best) && excess(policy, best).mean() > 0;
   }
 
-  /** The baseline with the least mean slowdown among those that ran, or null. */
+  /** Returns the baseline with the lowest mean slowdown, or null if no baseline ran. */
   public String bestBaseline() {
     String best = null;
     for (String baseline : BASELINES) {

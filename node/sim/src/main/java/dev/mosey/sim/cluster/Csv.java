@@ -5,25 +5,23 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Comma-separated values: records of fields, quoted where they hold commas, quotes or line ends.
- */
+/** Reads CSV records. Quoted fields may contain commas, quotes and line breaks. */
 final class Csv {
   private final BufferedReader reader;
   private int lines;
 
-  /** Reads on from where the reader is, {@code lines} lines having been read before. */
+  /** Continues at the reader's position, where {@code lines} lines have already been read. */
   Csv(BufferedReader reader, int lines) {
     this.reader = reader;
     this.lines = lines;
   }
 
-  /** The number of the line that the last record ended on. */
+  /** Returns the number of the line on which the last record ended. */
   int line() {
     return lines;
   }
 
-  /** The next record, or null at the end; empty lines are skipped. */
+  /** Returns the next record, or null at the end of the input. Skips empty lines. */
   List<String> next() throws IOException {
     String text = reader.readLine();
     while (text != null && text.isEmpty()) {

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Curves over the values of one tune, as a picture: one panel for each figure, one line for each
- * workload. The values stand side by side at even distances.
+ * An SVG line chart over the values of one tune, with one panel per metric and one line per
+ * workload. The values are evenly spaced on the x-axis.
  */
 public final class CurveChart {
   private static final int LEFT = 70;
@@ -25,27 +25,27 @@ public final class CurveChart {
   private final List<Panel> panels = new ArrayList<>();
 
   /**
-   * One line.
+   * The data series of one workload.
    *
-   * @param name of the workload
-   * @param means one for each value, not negative
+   * @param name the workload name
+   * @param means one non-negative estimate per tune value
    */
   public record Line(String name, List<Estimate> means) {}
 
   private record Panel(String figure, List<Line> lines) {}
 
-  /** An empty picture over these values. */
+  /** Creates an empty chart with the given x-axis values. */
   public CurveChart(String title, List<String> values) {
     this.title = title;
     this.values = List.copyOf(values);
   }
 
-  /** One more panel, from 0 up. */
+  /** Adds a panel whose y-axis starts at 0. */
   public void add(String figure, List<Line> lines) {
     panels.add(new Panel(figure, List.copyOf(lines)));
   }
 
-  /** Scalable vector graphics. */
+  /** Renders the chart as SVG. */
   public String svg() {
     StringBuilder svg = new StringBuilder(1 << 13);
     int height = TOP + panels.size() * (HEIGHT + GAP) + 30;

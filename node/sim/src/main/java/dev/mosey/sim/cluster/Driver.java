@@ -1,25 +1,27 @@
 package dev.mosey.sim.cluster;
 
-/** Who decides where tasks run: the live node's classes, or one of those they are compared with. */
+/**
+ * Schedules the tasks of a simulation, using either the production code or a reference strategy.
+ */
 interface Driver {
-  /** Once, before anything happens: may ask for ticks. */
+  /** Called once before the first event. The driver may schedule ticks here. */
   void begin(SimulatedCluster world);
 
-  /** A task has arrived at its home, or begins again, and waits. */
+  /** Called when a task is submitted or requeued at its home. */
   void arrived(int task);
 
-  /** Something has ended on a machine. */
+  /** Called when a task has finished on the machine. */
   void ended(Machine machine);
 
-  /** A tick that was asked for. */
+  /** Called for each tick that the driver has scheduled. */
   void tick(int number);
 
-  /** A move has come to its end; {@code failed} means that it runs where it was. */
+  /** Called when a migration ends. If {@code failed}, the task has resumed on the source. */
   default void moved(int task, int from, int to, boolean failed) {}
 
-  /** A machine has gone away or come back. */
+  /** Called when a machine goes down or comes back up. */
   default void turned(Machine machine) {}
 
-  /** It is known now what a move has gained. */
+  /** Called once the actual gain of a migration is known. */
   default void judged(int from, double predictedSeconds, double realisedSeconds) {}
 }

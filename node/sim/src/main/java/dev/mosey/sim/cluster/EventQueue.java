@@ -3,8 +3,8 @@ package dev.mosey.sim.cluster;
 import java.util.Arrays;
 
 /**
- * What will happen, by time; of one time, in the order in which it was asked for. A binary heap in
- * packed columns.
+ * A queue of future events, ordered by time and then by insertion. Implemented as a binary heap
+ * over parallel arrays.
  */
 final class EventQueue {
   private long[] times = new long[1_024];
@@ -38,7 +38,7 @@ final class EventQueue {
     events[place] = event;
   }
 
-  /** Takes the first out. */
+  /** Removes and returns the earliest event. */
   long poll() {
     long first = events[0];
     size--;

@@ -3,9 +3,10 @@ package dev.mosey.sim.cluster;
 import java.util.Arrays;
 
 /**
- * The invariants, on books of their own: a process is in one place or one move, none is lost,
- * incarnations only grow, no decision is built on a report that is too old, none is moved again
- * within its residency. Told of every step, and asked after every event.
+ * Checks the simulation's invariants against an independent copy of the task states: each task is
+ * on one machine or migrating, no task is lost, attempt numbers increase, no decision uses a stale
+ * load report, and no task migrates again within its residency. The cluster reports every
+ * transition and calls the check after every event.
  */
 final class InvariantChecker {
   private static final byte FUTURE = 0;
@@ -14,7 +15,7 @@ final class InvariantChecker {
   private static final byte MOVING = 3;
   private static final byte DONE = 4;
 
-  /** Every so many events all machines are counted, not only what the event touched. */
+  /** The number of events between checks of all machines, rather than only the affected one. */
   private final int thoroughEvery;
 
   private final byte[] states;
@@ -69,7 +70,7 @@ final class InvariantChecker {
     }
   }
 
-  /** A decision of a policy to move a process by itself. */
+  /** Checks a policy's decision to migrate a task. */
   void decided(int task, long residentMillis, long residency, long age, long ageMax, long now) {
     if (incarnations[task] > 1 && residentMillis < residency) {
       throw new Violation(
@@ -107,7 +108,7 @@ final class InvariantChecker {
     states[task] = (byte) to;
   }
 
-  /** After every event. */
+  /** Checks the machine that the last event affected, and periodically all machines. */
   void check(Machine[] machines, Machine touched, int moving, long now) {
     if (counts[MOVING] != moving) {
       throw new Violation(
@@ -123,7 +124,7 @@ final class InvariantChecker {
     }
   }
 
-  /** Every machine, every process. */
+  /** Checks every task on every machine. */
   void checkAll(Machine[] machines, long now) {
     Arrays.fill(seen, (byte) 0);
     int found = 0;
@@ -151,7 +152,7 @@ final class InvariantChecker {
     return task;
   }
 
-  /** At the end: everything is done. */
+  /** Checks at the end of the simulation that all tasks have finished. */
   void finished(long now) {
     if (counts[DONE] != states.length) {
       throw new Violation(states.length - counts[DONE] + " tasks never finished", now);

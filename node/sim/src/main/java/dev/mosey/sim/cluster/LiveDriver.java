@@ -25,20 +25,20 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * The live node's classes: every node samples and decides each second, gossips each half second,
- * and places what is submitted to it by what it knows at that moment.
+ * Schedules with the production policy classes. Each node samples its load and balances every
+ * second, gossips every half second, and places its own submissions using its current load table.
  */
 final class LiveDriver implements Driver {
   private static final long STEP_MILLIS = 500;
   private static final int PHASES_MAX = 50;
 
-  /** More than anybody asks for. */
+  /** A resource amount that exceeds any request. */
   private static final double PLENTY = 1e9;
 
-  /** Silent for less than this, a node still counts as answering. */
+  /** A node still counts as reachable until it has been down or partitioned for this long. */
   private static final long SUSPECT_MILLIS = 3_000;
 
-  /** After a move that failed. */
+  /** The delay before a task may migrate again after a failed migration. */
   private static final long BACK_OFF_MILLIS = 5_000;
 
   private static final int MOVES_UNDER_WAY = 8;
@@ -61,12 +61,11 @@ final class LiveDriver implements Driver {
   private final Map<Integer, Resources> requests = new HashMap<>();
 
   /**
-   * What may be varied.
+   * The parameters of the simulated nodes.
    *
-   * @param tunes in force
-   * @param averageAgeSteps wanted of gossip
-   * @param windowMax most reports in a message
-   * @param tableCapacity most nodes that a node remembers
+   * @param averageAgeSteps the target mean age of load reports, in gossip steps
+   * @param windowMax the maximum number of reports per gossip message
+   * @param tableCapacity the maximum number of nodes in a load table
    */
   record Settings(Tunes tunes, double averageAgeSteps, int windowMax, int tableCapacity) {
     static Settings usual(Tunes tunes) {
@@ -108,7 +107,7 @@ final class LiveDriver implements Driver {
     }
   }
 
-  /** A cluster that has been up for a while: everyone has heard of everyone. */
+  /** Gives every node a report from every other node, as in a long-running cluster. */
   private void know(int count) {
     List<LoadReport> first = new ArrayList<>();
     for (SimulatedNode brain : brains) {
@@ -155,7 +154,7 @@ final class LiveDriver implements Driver {
     boolean odd = tick >= phases;
     SimulatedNode first = brains[tick % phases];
     if (odd && first.machine.up) {
-      // How busy all are every node sees alike: one of them looks for all.
+      // All nodes see about the same cluster-wide load, so one node observes it for all.
       policy = policy.seeing(states(first).values(), world.nowMillis());
     }
     for (int node = tick % phases; node < brains.length; node += phases) {
@@ -179,9 +178,9 @@ final class LiveDriver implements Driver {
   }
 
   /**
-   * Whether everything that there will ever be has its place for good: under a policy that moves
-   * nothing, or because it runs alone on a core, all cores being alike and memory ample. Then what
-   * nodes tell each other until the last process has ended changes nothing.
+   * True if no task will be placed or migrated again, so that gossip can stop. That is the case
+   * once all tasks have started and either the policy is static, or each task has its own core on
+   * identical machines with ample memory.
    */
   private boolean nothingLeftToDecide() {
     if (!calm || !world.allArrived() || world.moving() > 0) {
@@ -215,13 +214,15 @@ final class LiveDriver implements Driver {
     return brains[number(name)];
   }
 
-  /** Processes share cores; memory is reserved by those who told how much they need. */
+  /**
+   * Returns the free resources. Cores are shared, and memory is reserved only if tasks declare it.
+   */
   private Resources free(Machine machine) {
     long memoryMb = machine.spec.memoryMb() - machine.memoryMb - machine.arrivingMb;
     return Resources.of(PLENTY, world.scenario.memoryTold() ? Math.max(0, memoryMb) : PLENTY);
   }
 
-  /** A host takes nobody who asks for more than is free, whatever others believe of it. */
+  /** True if the task fits the host's actual free resources, regardless of gossiped reports. */
   boolean admits(NodeName host, int task) {
     return request(task).fits(free(brain(host).machine));
   }
@@ -273,12 +274,12 @@ final class LiveDriver implements Driver {
     }
   }
 
-  /** What a home places by: all nodes that answer, as they export themselves. */
+  /** Returns the advertised states of all reachable nodes, which a home uses for placement. */
   Map<NodeName, NodeState> states(SimulatedNode home) {
     return states(home, false, Long.MAX_VALUE);
   }
 
-  /** All nodes that answer, with what is on its way there, this one first. */
+  /** Returns the states of this node and all reachable nodes, including in-flight load. */
   private Map<NodeName, NodeState> states(SimulatedNode brain, boolean believed, long ageMax) {
     long now = world.nowMillis();
     int self = brain.machine.number;
@@ -296,7 +297,7 @@ final class LiveDriver implements Driver {
     return brain.underway.over(states, now);
   }
 
-  /** This node as others see it, or with the load that it uses about itself. */
+  /** Returns the node's own state, with either its advertised load or its local load estimate. */
   private NodeState self(SimulatedNode brain, boolean believed) {
     NodeState own = NodeState.of(report(brain), Long.MAX_VALUE / 2);
     return believed ? own.withLoad(brain.own(world.load(brain.machine))) : own;

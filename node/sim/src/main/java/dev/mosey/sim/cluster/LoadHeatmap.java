@@ -4,12 +4,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Load over time per node, as a picture: one line a node, one column a sample, the darker the more
- * loaded.
+ * A heat map with one row per node and one column per sample. Darker cells mean higher load.
  *
- * @param title above it
- * @param sampleMillis between two columns
- * @param samples loads by node
+ * @param sampleMillis the interval between samples
+ * @param samples the load of each node, per sample
  */
 public record LoadHeatmap(String title, long sampleMillis, List<float[]> samples) {
   private static final int NODES_MAX = 256;
@@ -20,7 +18,7 @@ public record LoadHeatmap(String title, long sampleMillis, List<float[]> samples
   private static final int HEIGHT_MAX = 24;
   private static final int HEIGHT_ALL = 600;
 
-  /** Loads at which the shade changes; 1 = every core is busy once. */
+  /** The loads at which the shade changes. At load 1, each core has one task. */
   private static final double[] STEPS = {0.01, 0.5, 1.01, 1.5, 2.01, 3.01, 5.01, 10};
 
   private static final String[] SHADES = {
@@ -28,7 +26,7 @@ public record LoadHeatmap(String title, long sampleMillis, List<float[]> samples
     "#662506"
   };
 
-  /** Scalable vector graphics; neighbours of one shade are one rectangle. */
+  /** Renders the map as SVG, merging adjacent cells of the same shade. */
   public String svg() {
     int nodes = samples.isEmpty() ? 0 : Math.min(NODES_MAX, samples.getFirst().length);
     int height = Math.clamp(HEIGHT_ALL / Math.max(1, nodes), HEIGHT_MIN, HEIGHT_MAX);

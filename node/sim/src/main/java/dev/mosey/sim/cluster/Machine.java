@@ -3,9 +3,9 @@ package dev.mosey.sim.cluster;
 import java.util.Arrays;
 
 /**
- * One machine and what computes on it. Its processes share the cores evenly, none getting more than
- * one; so all of them advance at one pace, and one number, the service that each has had so far,
- * tells for every process when it will be done.
+ * A simulated machine with processor sharing: tasks share the cores equally, up to one core each.
+ * All tasks therefore progress at the same rate, and one virtual clock, the cumulative service,
+ * determines when each will finish. The tasks form a min-heap ordered by virtual finish time.
  */
 final class Machine {
   private static final double MICROS = 1e6;
@@ -14,7 +14,7 @@ final class Machine {
   final MachineSpec spec;
   private final double thrashing;
 
-  /** Seconds of standard CPU that each process here has had since the beginning. */
+  /** The standard CPU seconds that a task would have received if it had run here from the start. */
   private double service;
 
   private long updatedMicros;
@@ -22,21 +22,21 @@ final class Machine {
   private double[] goals = new double[8];
   private int running;
 
-  /** On their way here. */
+  /** The number of tasks that are migrating to this machine. */
   int arriving;
 
-  /** What those will use, in MiB. */
+  /** The total memory of the incoming tasks, in MiB. */
   long arrivingMb;
 
-  /** Resident, in MiB: what computes here. */
+  /** The resident memory of the running tasks, in MiB. */
   long memoryMb;
 
   boolean up = true;
 
-  /** When it went away last. */
+  /** The time at which the machine last went down. */
   long downSinceMillis;
 
-  /** Grows whenever the time of the next end changes. */
+  /** Incremented whenever the next finish time changes, to invalidate queued events. */
   int version;
 
   Machine(int number, MachineSpec spec, double thrashing) {
@@ -53,7 +53,7 @@ final class Machine {
     return tasks[place];
   }
 
-  /** Standard CPU seconds per second for each process. */
+  /** Returns the standard CPU seconds that each task receives per second. */
   double pace() {
     if (running == 0) {
       return 0;
@@ -67,7 +67,7 @@ final class Machine {
     updatedMicros = nowMicros;
   }
 
-  /** Begins to compute; {@code places} says for every task where it is in this heap. */
+  /** Starts running a task. {@code places} maps each task to its index in the heap. */
   void add(int task, double remaining, int taskMb, int[] places, long nowMicros) {
     advance(nowMicros);
     if (running == tasks.length) {
@@ -80,7 +80,7 @@ final class Machine {
     version++;
   }
 
-  /** Ceases to compute; returns what it still needs. */
+  /** Removes a task and returns its remaining CPU seconds. */
   double remove(int task, int taskMb, int[] places, long nowMicros) {
     advance(nowMicros);
     int place = places[task];
@@ -97,7 +97,10 @@ final class Machine {
     return remaining;
   }
 
-  /** When the first will be done, rounded up; {@link Long#MAX_VALUE} when nothing runs. */
+  /**
+   * Returns the time at which the next task finishes, rounded up, or {@link Long#MAX_VALUE} if
+   * idle.
+   */
   long nextEndMicros() {
     if (running == 0) {
       return Long.MAX_VALUE;
@@ -106,7 +109,7 @@ final class Machine {
     return updatedMicros + (long) Math.ceil(left * MICROS);
   }
 
-  /** Which will be done first. */
+  /** Returns the task that will finish next. */
   int first() {
     return tasks[0];
   }

@@ -1,11 +1,11 @@
 package dev.mosey.sim.cluster;
 
 /**
- * One machine.
+ * The hardware of a simulated machine.
  *
- * @param cores 1 or more
- * @param speed above 0; 1 = standard
- * @param memoryMb above 0
- * @param slots how many processes it runs at most
+ * @param cores the number of cores, at least 1
+ * @param speed the positive speed of a core, where 1 is standard
+ * @param memoryMb the memory size, above 0
+ * @param slots the maximum number of concurrent tasks
  */
 public record MachineSpec(int cores, double speed, int memoryMb, int slots) {}

@@ -2,7 +2,7 @@ package dev.mosey.sim.cluster;
 
 import java.util.Arrays;
 
-/** Of each process the last move: where from, what it was to gain, and what it has gained. */
+/** Tracks the latest migration of each task: its source, and its predicted and actual gain. */
 final class MigrationTracker {
   private final int[] from;
   private final int[] lastLeft;
@@ -39,7 +39,10 @@ final class MigrationTracker {
     departedMicros[task] = nowMicros;
   }
 
-  /** How long it was away when its last move brings it back; else a very long time. */
+  /**
+   * Returns how long ago the task had left the target of its latest migration, or {@code
+   * Long.MAX_VALUE} if the target is not its previous machine.
+   */
   long away(int task) {
     return away[task];
   }
@@ -52,7 +55,10 @@ final class MigrationTracker {
     return predicted[task];
   }
 
-  /** Time at its old pace for what it did since, less the time that it took, its pause counted. */
+  /**
+   * Returns the seconds saved: the time that the work done since departure would have taken at the
+   * old rate, minus the elapsed time including downtime.
+   */
   double realised(int task, double left, long nowMicros) {
     return (remaining[task] - left) / pace[task] - (nowMicros - departedMicros[task]) / 1e6;
   }

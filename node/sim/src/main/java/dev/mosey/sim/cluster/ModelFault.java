@@ -1,13 +1,13 @@
 package dev.mosey.sim.cluster;
 
-/** Breaks the model on purpose, to see that the invariants notice. */
+/** A bug injected into the model to test that the invariant checks detect it. */
 public enum ModelFault {
-  /** Nothing is broken. */
+  /** No injected bug. */
   NONE,
-  /** What moves goes on computing where it was. */
+  /** A migrating task keeps running on the source. */
   TWO_PLACES,
-  /** What has moved does not arrive. */
+  /** A migrating task never arrives. */
   LOST,
-  /** What arrives keeps its incarnation. */
+  /** A migrated task keeps its attempt number. */
   SAME_INCARNATION
 }

@@ -3,13 +3,12 @@ package dev.mosey.sim.cluster;
 import java.util.List;
 
 /**
- * What lies between the machines.
+ * The simulated network.
  *
- * @param latencyMillis one way
- * @param bandwidthMibPerSecond of one move; moves do not share it
- * @param loss which part of the gossip messages is lost, 0 to 1; moves are repeated until they are
- *     through
- * @param partitions when parts of the cluster do not hear each other
+ * @param latencyMillis the one-way latency
+ * @param bandwidthMibPerSecond the bandwidth of each migration; migrations do not compete for it
+ * @param loss the fraction of gossip messages lost, 0 to 1; migrations retransmit instead
+ * @param partitions the scheduled network partitions
  */
 public record Network(
     long latencyMillis, double bandwidthMibPerSecond, double loss, List<Partition> partitions) {
@@ -17,9 +16,9 @@ public record Network(
   public static final Network LOCAL = new Network(1, 100, 0, List.of());
 
   /**
-   * A cut between the machines below a number and the others.
+   * A temporary partition between the machines numbered below a boundary and the rest.
    *
-   * @param boundary number of the first machine on the other side
+   * @param boundary the number of the first machine on the second side
    */
   public record Partition(long fromMillis, long toMillis, int boundary) {}
 
@@ -27,12 +26,14 @@ public record Network(
     partitions = List.copyOf(partitions);
   }
 
-  /** Whether two machines hear each other. */
+  /** True if no partition separates the two machines. */
   public boolean joined(int one, int other, long nowMillis) {
     return cutSince(one, other, nowMillis) < 0;
   }
 
-  /** Since when two machines do not hear each other, in milliseconds; -1 = they do. */
+  /**
+   * Returns the start of the partition that separates two machines, in milliseconds, or -1 if none.
+   */
   public long cutSince(int one, int other, long nowMillis) {
     for (Partition cut : partitions) {
       if (nowMillis >= cut.fromMillis()

@@ -8,12 +8,12 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
 /**
- * The experiment of Amir, Awerbuch, Barak, Borgstrom and Keren (2000) again: six unequal machines,
- * heavy-tailed jobs, the mean slowdown over many scenarios. What the sources leave open is set here
- * and told in {@code docs/simulator.md}.
+ * Reproduces the experiment of Amir, Awerbuch, Barak, Borgstrom and Keren (2000): the mean slowdown
+ * of heavy-tailed jobs on six heterogeneous machines. {@code docs/simulator.md} explains the
+ * parameters that the papers do not specify.
  */
 public final class OpportunityPaper {
-  /** Machines of the paper: MHz over 200, MiB. */
+  /** The paper's machines, with speeds relative to 200 MHz. */
   private static final List<MachineSpec> MACHINES =
       List.of(
           new MachineSpec(1, 1, 64, 100_000),
@@ -26,7 +26,7 @@ public final class OpportunityPaper {
   private static final double ARRIVALS_END = 10_000;
   private static final double THRASHING = 10;
 
-  /** An Ethernet of 10 Mb/s. */
+  /** 10 Mb/s Ethernet. */
   private static final Network ETHERNET = new Network(1, 1, 0, List.of());
 
   private static final double SETUP_SECONDS = 0.1;
@@ -50,7 +50,7 @@ public final class OpportunityPaper {
 
   private OpportunityPaper() {}
 
-  /** One scenario. */
+  /** Generates the scenario for a seed. */
   static Scenario scenario(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     Tasks tasks = new Tasks();
@@ -64,7 +64,7 @@ public final class OpportunityPaper {
     return new Scenario("paper", MACHINES, tasks, true, THRASHING, ETHERNET, List.of());
   }
 
-  /** What came of one strategy in one scenario. */
+  /** Runs one strategy on the scenario for a seed. */
   static SimulationResult run(String strategy, long seed) {
     Scenario scenario = scenario(seed);
     for (PublishedDriver.Kind kind : PublishedDriver.Kind.values()) {
@@ -81,10 +81,11 @@ public final class OpportunityPaper {
   }
 
   /**
-   * Mean slowdowns by strategy, over the seeds from {@code first} on.
+   * Returns each strategy's mean slowdowns for consecutive seeds starting at {@code first}.
    *
-   * @param scenarios for the four that were published
-   * @param live for the policies of the live node, which gossip and so take much longer to run
+   * @param scenarios the number of scenarios for the four published strategies
+   * @param live the number for Mosey's policies, which are much slower to simulate because they
+   *     gossip
    */
   public static Map<String, List<Double>> slowdowns(long first, int scenarios, int live) {
     Map<String, List<Double>> slowdowns = new LinkedHashMap<>();
@@ -100,7 +101,9 @@ public final class OpportunityPaper {
     return slowdowns;
   }
 
-  /** As a table: means with the published figures beside them, and over the scenarios of all. */
+  /**
+   * Tabulates each strategy's mean, its mean over the common scenarios, and the published value.
+   */
   public static TextTable table(Map<String, List<Double>> slowdowns) {
     TextTable table =
         new TextTable("strategy", "scenarios", "slowdown", "95%", "on shared", "published");

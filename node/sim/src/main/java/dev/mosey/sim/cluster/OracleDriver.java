@@ -7,9 +7,9 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Knows every load as it is, and moves at once and for nothing, but not how long anything will run.
- * After each event it lowers the sum of all slownesses, one process at a time, until no move lowers
- * it further: what the best of balancers could approach.
+ * An idealized scheduler that knows the exact loads and migrates instantly at no cost, but does not
+ * know task durations. After each event it greedily migrates tasks until no migration lowers the
+ * total slowdown. It shows what a real balancer could at best approach.
  */
 final class OracleDriver implements Driver {
   private static final double EQUAL = 1e-9;
@@ -17,7 +17,7 @@ final class OracleDriver implements Driver {
   private final Deque<Integer> waiting = new ArrayDeque<>();
   private SimulatedCluster world;
 
-  /** Nothing ever goes away. */
+  /** True if the scenario has no outages or partitions. */
   private boolean calm;
 
   @Override
@@ -29,7 +29,7 @@ final class OracleDriver implements Driver {
     }
   }
 
-  /** Seconds per second's work, summed over so many processes with so much memory. */
+  /** Returns the total slowdown of the given number of tasks with the given total memory. */
   static double cost(Machine machine, double thrashing, int running, long memoryMb) {
     double each = Math.max(1, running / (double) machine.spec.cores()) / machine.spec.speed();
     return running * each * (memoryMb > machine.spec.memoryMb() ? thrashing : 1);
@@ -61,8 +61,8 @@ final class OracleDriver implements Driver {
   }
 
   /**
-   * What can start does. Nobody's knowledge starts a task whose home is away, or brings it to a
-   * machine that its home can't reach: that holds for the oracle too.
+   * Starts as many pending tasks as possible. Even the oracle requires a task's home to be up and
+   * able to reach the host.
    */
   private void placeWaiting() {
     Iterator<Integer> tasks = waiting.iterator();
@@ -94,7 +94,7 @@ final class OracleDriver implements Driver {
     return best;
   }
 
-  /** Sends away from a machine what fits better elsewhere. */
+  /** Migrates tasks off the machine while that lowers the total cost. */
   private void improve(Machine from) {
     boolean again = true;
     while (again) {
@@ -120,7 +120,7 @@ final class OracleDriver implements Driver {
     pull(machine);
   }
 
-  /** Brings to a machine what runs worse elsewhere. */
+  /** Migrates tasks onto the machine while that lowers the total cost. */
   private void pull(Machine to) {
     while (true) {
       int best = -1;
@@ -135,7 +135,7 @@ final class OracleDriver implements Driver {
             best = task;
           }
           if (from.memoryMb <= from.spec.memoryMb()) {
-            break; // all alike but for their memory
+            break; // tasks differ only in memory, which matters only when thrashing
           }
         }
       }

@@ -1,8 +1,8 @@
 package dev.mosey.sim.cluster;
 
 /**
- * One machine is away for a while; what ran there is lost and begins again elsewhere.
+ * A period in which a machine is down. Its tasks are lost and restart elsewhere.
  *
- * @param machine its number
+ * @param machine the machine number
  */
 public record Outage(int machine, long fromMillis, long toMillis) {}

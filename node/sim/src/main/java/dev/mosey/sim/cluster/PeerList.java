@@ -5,7 +5,7 @@ import java.util.AbstractList;
 import java.util.List;
 import java.util.RandomAccess;
 
-/** All names but one, without a list for each. */
+/** A view of all node names except one, which avoids a copy per node. */
 final class PeerList extends AbstractList<NodeName> implements RandomAccess {
   private final List<NodeName> names;
   private final int without;

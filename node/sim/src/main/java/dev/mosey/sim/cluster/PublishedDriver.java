@@ -3,17 +3,17 @@ package dev.mosey.sim.cluster;
 import java.util.random.RandomGenerator;
 
 /**
- * The four strategies that Amir, Awerbuch, Barak, Borgstrom and Keren compared in 2000, as far as
- * their papers tell. All see the present loads; those that move pay for each move and decide once a
- * second on each machine.
+ * The four strategies compared by Amir, Awerbuch, Barak, Borgstrom and Keren (2000), as far as the
+ * papers specify them. All see the current loads. The migrating strategies decide once per second
+ * on each machine and pay the cost of each migration.
  */
 final class PublishedDriver implements Driver {
-  /** As MOSIX's stability factor. */
+  /** The stability factor of MOSIX. */
   private static final double STABILITY = 1.3;
 
   private static final long ROUND_MILLIS = 1_000;
 
-  /** A process is left alone for so long after its arrival. */
+  /** The minimum time that a task stays on a machine. */
   private static final long RESIDENCY_MILLIS = 1_000;
 
   private final Kind kind;
@@ -21,20 +21,23 @@ final class PublishedDriver implements Driver {
   private final double setupSeconds;
   private SimulatedCluster world;
 
-  /** Of whom a machine has heard in this round: one other, drawn at random. */
+  /** The random peer that the current machine compares itself with in this round. */
   private Machine heard;
 
   private double scale = 1;
 
-  /** Which of the four. */
+  /** The published strategies. */
   enum Kind {
-    /** Round robin, no moves. */
+    /** Round-robin placement without migration. */
     PVM("pvm"),
-    /** Opportunity cost at the start, no moves. */
+    /** Opportunity-cost placement without migration. */
     ENHANCED_PVM("enhanced-pvm"),
-    /** Starts where load is least and memory suffices; balances load; flees from full memory. */
+    /**
+     * Starts tasks on a random machine, then migrates to balance load and to relieve memory
+     * pressure.
+     */
     MOSIX("mosix"),
-    /** Opportunity cost at the start and for moves. */
+    /** Opportunity-cost placement and migration. */
     ENHANCED_MOSIX("enhanced-mosix");
 
     private final String word;
@@ -71,7 +74,7 @@ final class PublishedDriver implements Driver {
     int machine =
         switch (kind) {
           case PVM -> task % world.machines.length;
-          // Where the user is; balancing does the rest.
+          // Start on the user's machine and rely on balancing.
           case MOSIX -> random.nextInt(world.machines.length);
           case ENHANCED_PVM, ENHANCED_MOSIX -> cheapest(world.tasks.memoryMb(task)).number;
         };
@@ -90,7 +93,7 @@ final class PublishedDriver implements Driver {
     return best;
   }
 
-  /** What n^(load/L) + n^(memory used) rises by; L doubles whenever a load exceeds it. */
+  /** Returns the increase in n^(load/L) + n^(memory fraction used) from adding a task. */
   private double marginal(Machine machine, int taskMb) {
     double before = world.load(machine);
     double after = before + unit(machine);
@@ -102,7 +105,7 @@ final class PublishedDriver implements Driver {
         - power(machine.memoryMb / total);
   }
 
-  /** L is found by doubling: the highest load there is, rounded up to a power of two. */
+  /** Sets L to the highest load in the cluster, rounded up to a power of two. */
   private void rescale(double after) {
     double highest = after;
     for (Machine machine : world.machines) {
@@ -139,8 +142,8 @@ final class PublishedDriver implements Driver {
   }
 
   /**
-   * MOSIX: out of a full memory to where there is room; else to where the load would be less. That
-   * the newcomer may fill the memory there it finds out when it is so.
+   * The MOSIX strategy: if memory is overcommitted, migrates a task that fits on the peer.
+   * Otherwise migrates a task to a less loaded peer, even if it overcommits the memory there.
    */
   private void balance(Machine machine) {
     boolean full = machine.memoryMb > machine.spec.memoryMb();
@@ -154,7 +157,7 @@ final class PublishedDriver implements Driver {
     }
   }
 
-  /** The move that lowers the sum of all costs most, if any does. */
+  /** Performs the migration that lowers the total cost most, if there is any. */
   private void trade(Machine machine) {
     boolean full = machine.memoryMb > machine.spec.memoryMb();
     boolean less = world.load(heard) + STABILITY * unit(heard) < world.load(machine);

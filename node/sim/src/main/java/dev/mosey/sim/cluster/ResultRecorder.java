@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** What came of it. */
+/** Collects the statistics of one simulation run. */
 final class ResultRecorder {
-  /** Samples of all loads kept at most; beyond it every second one goes. */
+  /** Above this many load samples, every second sample is dropped and the interval doubles. */
   private static final int SAMPLES_MAX = 600;
 
-  /** A move back to where a process came from counts as soon when it is within so long. */
+  /** A migration back to the previous machine within this time counts as a quick return. */
   private static final long SOON_MILLIS = 60_000;
 
   private final double[] slowdowns;
@@ -62,7 +62,7 @@ final class ResultRecorder {
     realised += real;
   }
 
-  /** A decision was built on a report so old. */
+  /** Records the age of a load report that a decision used. */
   void used(long ageMillis) {
     ages++;
     ageSum += ageMillis;
@@ -73,7 +73,7 @@ final class ResultRecorder {
     sample[machine] = (float) load;
   }
 
-  /** A sample is complete; returns how long until the next. */
+  /** Stores the current load sample and returns the milliseconds until the next. */
   long sampled() {
     samples.add(sample);
     sample = new float[machines];

@@ -3,16 +3,14 @@ package dev.mosey.sim.cluster;
 import java.util.List;
 
 /**
- * All that happens to a cluster from outside.
+ * The input to a simulation: machines, workload and faults.
  *
- * @param name of the workload
- * @param machines by number
- * @param tasks in the order of arrival
- * @param memoryTold whether a task says at submission how much memory it will use
- * @param thrashing how many times slower a machine runs when its processes use more memory than it
- *     has, 1 or more
- * @param network between the machines
- * @param outages of machines, by time
+ * @param name the workload name
+ * @param machines the machines, indexed by number
+ * @param tasks the tasks in arrival order
+ * @param memoryTold true if tasks declare their memory usage at submission
+ * @param thrashing the factor, at least 1, by which overcommitted memory slows a machine
+ * @param outages the scheduled machine outages
  */
 public record Scenario(
     String name,

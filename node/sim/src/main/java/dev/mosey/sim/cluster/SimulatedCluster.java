@@ -3,8 +3,9 @@ package dev.mosey.sim.cluster;
 import java.util.Arrays;
 
 /**
- * The truth: machines, what runs where, what is on its way, and the clock. A driver decides; the
- * watch checks. One seed and one driver give one history.
+ * The discrete-event model of a cluster: machines, running and migrating tasks, and the clock. A
+ * {@link Driver} makes the decisions and an {@link InvariantChecker} verifies them. A run is
+ * deterministic for a given seed and driver.
  */
 final class SimulatedCluster {
   private static final int END = 1;
@@ -19,7 +20,9 @@ final class SimulatedCluster {
   private static final long LOW = 0xFFFFFFFFL;
   private static final int FIRST_MASK = 0xFFFFFFF;
 
-  /** How long it takes until what a dead machine ran begins again: its lease must lapse. */
+  /**
+   * The delay before a failed machine's tasks are requeued, because their leases must expire first.
+   */
   static final long LEASE_MILLIS = 10_000;
 
   final Scenario scenario;
@@ -66,7 +69,7 @@ final class SimulatedCluster {
     }
   }
 
-  /** Until everything has ended. */
+  /** Processes events until all tasks have finished. */
   void run() {
     for (Outage outage : scenario.outages()) {
       add(outage.fromMillis() * 1_000, DOWN, outage.machine(), 0);
@@ -121,7 +124,7 @@ final class SimulatedCluster {
     queue.add(micros, (long) kind << KIND_SHIFT | (long) first << FIRST_SHIFT | second & LOW);
   }
 
-  /** Asks for a tick. */
+  /** Schedules a tick for the driver. */
   void tickAt(long millis, int number) {
     add(millis * 1_000, TICK, number, 0);
   }
@@ -130,22 +133,21 @@ final class SimulatedCluster {
     return nowMicros / 1_000;
   }
 
-  /** Whether no more will be submitted. */
+  /** True once all tasks have been submitted. */
   boolean allArrived() {
     return next == tasks.size();
   }
 
-  /** How many are on their way. */
   int moving() {
     return moving;
   }
 
-  /** Work there and on its way there over what the machine can do. */
+  /** Returns the number of running and incoming tasks divided by the machine's capacity. */
   double load(Machine machine) {
     return (machine.running() + machine.arriving) / (machine.spec.cores() * machine.spec.speed());
   }
 
-  /** Whether it has begun where it is, and was nowhere before. */
+  /** True if the task has neither migrated nor restarted. */
   boolean isFirst(int task) {
     return incarnations[task] == 1;
   }
@@ -154,12 +156,12 @@ final class SimulatedCluster {
     return nowMillis() - residentSince[task];
   }
 
-  /** Whether one machine can send something to another now. */
+  /** True if the target is up and not partitioned from the sender. */
   boolean reaches(int from, int to) {
     return machines[to].up && scenario.network().joined(from, to, nowMillis());
   }
 
-  /** A waiting task begins; false when the machine does not answer or is full. */
+  /** Starts a pending task. Returns false if the machine is unreachable or full. */
   boolean start(int task, int from, int machine) {
     Machine host = machines[machine];
     if (!reaches(from, machine) || host.running() + host.arriving >= host.spec.slots()) {
@@ -185,7 +187,10 @@ final class SimulatedCluster {
     }
   }
 
-  /** A running process leaves; what it costs in time is the network's and the set-up's. */
+  /**
+   * Starts a migration, which takes the setup and transfer time. Returns false if the target is
+   * unreachable or full.
+   */
   boolean depart(int task, int to, double setupSeconds, double predictedSeconds) {
     Machine from = machines[at[task]];
     if (!reaches(from.number, to)
@@ -220,7 +225,7 @@ final class SimulatedCluster {
 
   private void install(int task, int incarnation) {
     if (incarnations[task] != incarnation || target[task] < 0) {
-      return; // its machine died meanwhile
+      return; // the source failed during the migration
     }
     Machine from = machines[at[task]];
     Machine to = machines[target[task]];
@@ -248,7 +253,7 @@ final class SimulatedCluster {
     moving--;
   }
 
-  /** Moves at once and for nothing; only for those who know all. */
+  /** Migrates a task instantly and at no cost. Only the oracle uses this. */
   void teleport(int task, int to) {
     Machine from = machines[at[task]];
     watch.departed(task, from.number, nowMillis());
@@ -306,7 +311,7 @@ final class SimulatedCluster {
     watch.killed(task, nowMillis());
     trail.forget(task);
     at[task] = -1;
-    // The next start is another incarnation, so that what is under way of this one counts no more.
+    // A new attempt number invalidates the queued events of the killed attempt.
     incarnations[task]++;
     remaining[task] = tasks.cpuSeconds(task);
     recorder.killed();

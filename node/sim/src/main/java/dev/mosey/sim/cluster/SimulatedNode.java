@@ -15,15 +15,15 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What one node knows and remembers: the state of its load monitor and of its scheduler. */
+/** The load monitor and scheduler state of one simulated node. */
 final class SimulatedNode {
-  /** As {@code visible-after} of the live node. */
+  /** Mirrors the daemon's {@code visible-after} setting. */
   private static final long VISIBLE_MILLIS = 1_500;
 
-  /** As {@code move-patience} of the live node. */
+  /** Mirrors the daemon's {@code move-patience} setting. */
   private static final long LAPSE_MILLIS = 600_000;
 
-  /** As {@code invitation-age-max} of the live node. */
+  /** Mirrors the daemon's {@code invitation-age-max} setting. */
   private static final long WISH_MILLIS = 10_000;
 
   private static final int UNDERWAY_MAX = 20_000;
@@ -38,7 +38,7 @@ final class SimulatedNode {
   final BackfillReservation keeping = new BackfillReservation(WISH_MILLIS);
   ReservationRequests wishes = new ReservationRequests();
 
-  /** Who keeps room for its first job that fits nowhere; null when nobody does. */
+  /** The host that reserves capacity for this node's first blocked job, or null. */
   NodeName wishedAt;
 
   LoadTable table;
@@ -58,7 +58,7 @@ final class SimulatedNode {
     this.table = new LoadTable(tableCapacity, 8);
   }
 
-  /** After its machine came back: it knows nothing. */
+  /** Clears the volatile state, as a restart of the machine does. */
   void forget() {
     table = new LoadTable(tableCapacity, 8);
     loads = SmoothedLoads.NONE;
@@ -69,12 +69,12 @@ final class SimulatedNode {
     wishedAt = null;
   }
 
-  /** A second has passed. */
+  /** Updates the smoothed loads. Called once per second. */
   void sample(double load) {
     loads = loads.next(load);
   }
 
-  /** Own processes count at once where they may. */
+  /** Applies a change in the node's own tasks without waiting for the next sample. */
   private void refresh(double load) {
     loads = loads.atOnce(load);
   }

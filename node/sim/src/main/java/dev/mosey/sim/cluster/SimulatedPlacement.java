@@ -29,18 +29,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** The queues of all homes, and the hosts that invite them: the live node's classes for both. */
+/**
+ * Simulates the homes' queues and the hosts' capacity offers with the production placement classes.
+ */
 final class SimulatedPlacement {
-  /** As {@code queue-heads-max} of the live node. */
+  /** Mirrors the daemon's {@code queue-heads-max} setting. */
   private static final int HEADS_MAX = 64;
 
-  /** As {@code look-ahead} of the live node. */
+  /** Mirrors the daemon's {@code look-ahead} setting. */
   private static final int LOOK_AHEAD = 64;
 
-  /** As {@code invitations} of the live node. */
+  /** Mirrors the daemon's {@code invitations} setting. */
   private static final int INVITATIONS = 4;
 
-  /** As {@code enquiries} of the live node. */
+  /** Mirrors the daemon's {@code enquiries} setting. */
   private static final int ENQUIRIES = 16;
 
   private final SimulatedCluster world;
@@ -54,7 +56,7 @@ final class SimulatedPlacement {
     this.nodes = nodes;
   }
 
-  /** Places what waits at a home and finds room now. */
+  /** Places as many of a home's pending tasks as currently fit. */
   void place(SimulatedNode home) {
     Set<NodeName> declined = new HashSet<>();
     boolean more = !home.waiting.isEmpty();
@@ -63,7 +65,7 @@ final class SimulatedPlacement {
     }
   }
 
-  /** One round of matching; whether another one may place more. */
+  /** Runs one matching round. Returns true if another round could place more tasks. */
   private boolean round(SimulatedNode home, Set<NodeName> declined) {
     List<QueueHead> heads = heads(home);
     Map<NodeName, NodeState> states = nodes.states(home);
@@ -93,11 +95,11 @@ final class SimulatedPlacement {
       if (nodes.admits(host, task)
           && world.start(task, home.machine.number, nodes.brain(host).machine.number)) {
         home.waiting.remove(task);
-        if (!host.equals(home.name)) { // of itself a node knows at once
+        if (!host.equals(home.name)) { // a node sees its own load immediately
           home.underway.add(-1 - task, host, nodes.request(task), world.nowMillis());
         }
       } else {
-        declined.add(host); // full or away: another one, this time
+        declined.add(host); // full or unreachable, so try another host
       }
     }
     wish(home, matches.blocked(), rooms);
@@ -126,7 +128,7 @@ final class SimulatedPlacement {
         "true", request, 0, SimulatedCluster.LEASE_MILLIS, MoveMode.CHECKPOINT, NodeLoss.RESTART);
   }
 
-  /** What a host offers, beside what it keeps for a job that has waited. */
+  /** Returns the capacity that a host offers, taking its backfill reservation into account. */
   private OfferedCapacity room(NodeState state) {
     long now = world.nowMillis();
     RoomWish wish = nodes.brain(state.name()).keeping.first(now).orElse(null);
@@ -138,13 +140,13 @@ final class SimulatedPlacement {
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
   }
 
-  /** Whether a host takes one that moves there without touching what it keeps. */
+  /** True if the host can accept a migrating task without using reserved capacity. */
   boolean leavesRoom(NodeState host, Resources request) {
     OfferedCapacity room = room(host);
     return room.kept() == null || room.fits(request) > 0;
   }
 
-  /** Tells hosts for what they are to keep room. */
+  /** Updates the home's reservation request for its blocked jobs. */
   private void wish(SimulatedNode home, List<QueueHead> blocked, List<OfferedCapacity> rooms) {
     ReservationRequests.Wish wish = home.wishes.next(home.name, blocked, rooms).orElse(null);
     NodeName host = wish == null ? null : wish.host();
@@ -167,8 +169,8 @@ final class SimulatedPlacement {
   }
 
   /**
-   * Asks the likeliest how they are, as the live node does; the round trip counts for nothing, as
-   * the writing of the books does. Whether anybody has answered.
+   * Fetches fresh reports from the most promising hosts, as the daemon does, and returns true if
+   * any responded. Like writes to the job records, the round trip takes no simulated time.
    */
   private boolean enquire(SimulatedNode home, Collection<NodeState> states, List<QueueHead> heads) {
     boolean answered = false;
@@ -196,8 +198,8 @@ final class SimulatedPlacement {
   }
 
   /**
-   * As the live node does when something ends: invites the homes that wait, first that for which it
-   * keeps room, then those where most waits.
+   * Offers freed capacity to homes with pending tasks, as the daemon does: first to the home that
+   * holds the reservation, then to those with the longest queues.
    */
   void invite(SimulatedNode host) {
     long now = world.nowMillis();
@@ -229,8 +231,8 @@ final class SimulatedPlacement {
   }
 
   /**
-   * An invitation says how many of this home's the host has accepted: what runs there is in its
-   * report and on its way no more.
+   * Removes the tasks that run on the machine from the home's in-flight load. A capacity offer
+   * acknowledges these tasks, and the host's report now includes them.
    */
   private static void accepted(Machine machine, SimulatedNode home) {
     for (int place = 0; place < machine.running(); place++) {

@@ -10,15 +10,15 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** One run: a scenario, and who schedules it. */
+/** Runs one scenario under one scheduling policy. */
 public final class Simulation {
-  /** All that can schedule, by name: the policies of the live node, and the oracle. */
+  /** The names of the daemon's policies and of the oracle. */
   public static final List<String> POLICIES =
       Stream.concat(Tune.POLICY.words().stream(), Stream.of("oracle")).toList();
 
   private static final int THOROUGH_EVERY = 10_000;
 
-  /** Of a cluster larger than this each node remembers only the freshest so many. */
+  /** In a large cluster, each node keeps only this many of the freshest load reports. */
   private static final int REMEMBERED_MAX = 64;
 
   private static final int LARGE = 2_048;
@@ -26,15 +26,10 @@ public final class Simulation {
 
   private Simulation() {}
 
-  /**
-   * What came of it, and how the loads went.
-   *
-   * @param outcome figures
-   * @param picture loads over time
-   */
+  /** The statistics and the load history of a run. */
   public record Result(SimulationResult outcome, LoadHeatmap picture) {}
 
-  /** Runs a scenario under a policy named in {@link #POLICIES}, with tunes over their defaults. */
+  /** Runs a scenario under one of the {@link #POLICIES}, overriding the default tunes. */
   public static Result run(
       Scenario scenario, String policy, Map<String, String> values, long seed) {
     if (policy.equals("oracle")) {
@@ -52,7 +47,7 @@ public final class Simulation {
         THOROUGH_EVERY);
   }
 
-  /** The live node's classes around any policy. */
+  /** Creates a driver that runs the given policy with the production gossip and placement code. */
   static LiveDriver live(Scenario scenario, BalancePolicy policy, Tunes tunes, long seed) {
     boolean large = scenario.machines().size() > LARGE;
     LiveDriver.Settings settings =

@@ -1,26 +1,21 @@
 package dev.mosey.sim.cluster;
 
 /**
- * What came of one run.
+ * The statistics of one run. A task's slowdown is (finish - arrival) / CPU demand.
  *
- * @param workload by name
- * @param policy by name
- * @param seed of the workload and of all chance
- * @param nodes how many machines
- * @param tasks how many tasks
- * @param makespanSeconds when the last one ended
- * @param meanSlowdown of (finish - arrival) / CPU demand
- * @param medianSlowdown of the same
- * @param p95Slowdown of the same
- * @param meanResponseSeconds finish - arrival
- * @param movesPerTask moves done over tasks
- * @param cameBack part of the moves that brought a process to where it had left last
- * @param cameBackSoon the same within a minute
- * @param restarts processes that began again because their machine died
- * @param predictedGainSeconds mean of all moves that were judged
- * @param realisedGainSeconds the same as it came out, pauses taken off
- * @param reportAgeMeanSeconds of the reports that decisions were built on
- * @param reportAgeMaxSeconds the oldest of them
+ * @param seed the seed of the workload and of all random decisions
+ * @param nodes the number of machines
+ * @param tasks the number of tasks
+ * @param makespanSeconds the time at which the last task finished
+ * @param meanResponseSeconds the mean time from arrival to finish
+ * @param movesPerTask completed migrations per task
+ * @param cameBack the fraction of migrations that returned a task to its previous machine
+ * @param cameBackSoon the fraction that did so within a minute
+ * @param restarts the number of task restarts caused by machine failures
+ * @param predictedGainSeconds the mean predicted gain of the evaluated migrations
+ * @param realisedGainSeconds their mean actual gain, net of downtime
+ * @param reportAgeMeanSeconds the mean age of the load reports that decisions used
+ * @param reportAgeMaxSeconds the maximum age of those reports
  */
 public record SimulationResult(
     String workload,

@@ -2,7 +2,7 @@ package dev.mosey.sim.cluster;
 
 import java.util.Arrays;
 
-/** What arrives: packed columns, in the order of arrival. */
+/** The tasks of a scenario in arrival order, stored in parallel arrays. */
 public final class Tasks {
   private int size;
   private double[] arrivalSeconds = new double[64];
@@ -11,12 +11,12 @@ public final class Tasks {
   private int[] home = new int[64];
 
   /**
-   * One more task.
+   * Appends a task.
    *
-   * @param arrivalSeconds not before the one before it
-   * @param cpuSeconds on a standard core of its own, above 0
-   * @param memoryMb resident, 0 or more
-   * @param home number of the machine where it is submitted
+   * @param arrivalSeconds the arrival time, not earlier than that of the previous task
+   * @param cpuSeconds the positive run time on a dedicated standard core
+   * @param memoryMb the resident memory, 0 or more
+   * @param home the number of the machine on which the task is submitted
    */
   public void add(double arrivalSeconds, double cpuSeconds, int memoryMb, int home) {
     if (size > 0 && arrivalSeconds < this.arrivalSeconds[size - 1]
@@ -42,22 +42,21 @@ public final class Tasks {
     return size;
   }
 
-  /** When it arrives. */
   public double arrivalSeconds(int task) {
     return arrivalSeconds[task];
   }
 
-  /** What it needs on a standard core. */
+  /** Returns the task's run time on a dedicated standard core. */
   public double cpuSeconds(int task) {
     return cpuSeconds[task];
   }
 
-  /** Its memory in MiB, which is also the size of its image. */
+  /** Returns the task's memory in MiB, which is also its image size. */
   public int memoryMb(int task) {
     return memoryMb[task];
   }
 
-  /** Where it is submitted. */
+  /** Returns the number of the machine on which the task is submitted. */
   public int home(int task) {
     return home[task];
   }

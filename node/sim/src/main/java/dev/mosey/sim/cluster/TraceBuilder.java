@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a trace says, as it is read: {@link Traces} tells the two formats. */
+/** Parses a trace into a scenario. {@link Traces} describes the two formats. */
 final class TraceBuilder {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final double THRASHING = 10;
@@ -21,7 +21,7 @@ final class TraceBuilder {
   private static final int SHARING = 8;
   private static final int QUOTED_MOST = 40;
 
-  /** How every history begins. */
+  /** The start of the CSV header of an exported history. */
   private static final String HISTORY = "id,";
 
   private final Map<String, MachineSpec> machines = new LinkedHashMap<>();
@@ -31,7 +31,7 @@ final class TraceBuilder {
 
   private record Line(double arrival, double cpu, int memoryMb, String home) {}
 
-  /** The number of the line that was read last. */
+  /** Returns the current line number, for error messages. */
   int line() {
     return line;
   }
@@ -40,12 +40,12 @@ final class TraceBuilder {
     return tasks.size();
   }
 
-  /** How many jobs of a history had no CPU time. */
+  /** Returns the number of history jobs that were skipped because they had no CPU time. */
   int leftOut() {
     return leftOut;
   }
 
-  /** Reads all of it; throws IllegalArgumentException with what is wrong in the present line. */
+  /** Reads the whole trace. Throws IllegalArgumentException at the first invalid line. */
   void read(BufferedReader reader) throws IOException {
     for (String text = reader.readLine(); text != null; text = reader.readLine()) {
       line++;
@@ -96,7 +96,7 @@ final class TraceBuilder {
 
   private void history(List<String> heads, Csv csv) throws IOException {
     while (true) {
-      line = csv.line() + 1; // where the next one begins, should it be wrong
+      line = csv.line() + 1; // report errors at the record's first line
       List<String> fields = csv.next();
       if (fields == null) {
         return;
@@ -113,7 +113,7 @@ final class TraceBuilder {
     }
   }
 
-  /** One job that has ended. */
+  /** Adds one finished job from an exported history. */
   private void job(Map<String, String> job) {
     String home = job.getOrDefault("home", "");
     machines.computeIfAbsent(home, name -> usual());
@@ -137,7 +137,7 @@ final class TraceBuilder {
         return number;
       }
     } catch (NumberFormatException notANumber) {
-      // told below, as what is out of range
+      // Falls through to the out-of-range error.
     }
     throw new IllegalArgumentException(
         name + " '" + brief(text) + "' is not a number from 0 to 1e9");
@@ -157,7 +157,7 @@ final class TraceBuilder {
     return text.length() <= QUOTED_MOST ? text : text.substring(0, QUOTED_MOST) + "...";
   }
 
-  /** All that was read; with {@code nodes} usual machines when it names none. */
+  /** Builds the scenario, with {@code nodes} default machines if the trace names none. */
   Scenario scenario(String name, int nodes) {
     Map<String, Integer> homes = new LinkedHashMap<>();
     machines.keySet().forEach(machine -> homes.put(machine, homes.size()));

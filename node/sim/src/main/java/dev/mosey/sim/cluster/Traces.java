@@ -8,35 +8,34 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Recorded workloads, in either of two formats.
+ * Reads recorded workloads in either of two formats.
  *
- * <p>What {@code mosq history --export} prints: a job arrives when it was submitted and needs the
- * CPU time that was measured, on a machine of speed 1. Jobs of which no CPU time was recorded
- * (arrays, and what was cancelled while it waited) are left out and counted; how much memory was
- * used is not recorded, so it is none. There is one usual machine for each home and host that it
- * names, unless lines of machines stand before it.
+ * <p>The first is the output of {@code mosq history --export}. Each job arrives at its submit time
+ * and needs its measured CPU time on a machine of speed 1. Jobs without recorded CPU time (arrays,
+ * and jobs cancelled while pending) are skipped and counted. Memory usage is not recorded and is
+ * taken as zero. Each home and host gets a default machine, unless an earlier machine line defines
+ * it.
  *
- * <p>Or one JSON object a line. A task is {@code {"arrival": seconds, "cpu": seconds, "memory":
- * MiB, "home": "name"}}, the last two optional; a machine, before the first task, is {@code
- * {"machine": "name", "cores": 4, "speed": 1.0, "memory": MiB, "slots": 4}}. Without machines there
- * are as many usual ones as the command line says.
+ * <p>The second is JSON lines. A task is {@code {"arrival": seconds, "cpu": seconds, "memory": MiB,
+ * "home": "name"}}, where the last two fields are optional. A machine, listed before the first
+ * task, is {@code {"machine": "name", "cores": 4, "speed": 1.0, "memory": MiB, "slots": 4}}.
+ * Without machine lines, the command line sets the number of default machines.
  */
 public final class Traces {
   private Traces() {}
 
   /**
-   * What a trace says.
+   * A parsed trace.
    *
-   * @param scenario to be run
-   * @param leftOut how many jobs of a history had no CPU time
+   * @param leftOut the number of history jobs skipped because they had no CPU time
    */
   public record Trace(Scenario scenario, int leftOut) {}
 
   /**
    * Reads a trace.
    *
-   * @param nodes how many machines when the trace names none
-   * @throws UsageException when it cannot be read, with the number of the line
+   * @param nodes the number of machines if the trace names none
+   * @throws Failure if the trace is unreadable or invalid; the message includes the line number
    */
   public static Trace read(Path file, int nodes) {
     TraceBuilder recording = new TraceBuilder();

@@ -2,16 +2,18 @@ package dev.mosey.sim.cluster;
 
 import java.util.Locale;
 
-/** A promise was broken in the simulation: a fault of a policy or of the model. */
+/**
+ * Thrown when a simulation violates an invariant, which indicates a bug in a policy or the model.
+ */
 public final class Violation extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What happened, and when. */
+  /** Prefixes the message with the simulated time. */
   public Violation(String what, long nowMillis) {
     super(String.format(Locale.ROOT, "at %.3f s: %s", nowMillis / 1_000.0, what));
   }
 
-  /** What happened, and where to find it again. */
+  /** Takes a message that already says how to reproduce the violation. */
   public Violation(String what) {
     super(what);
   }

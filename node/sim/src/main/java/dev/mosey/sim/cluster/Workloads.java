@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** The named workloads; every one is drawn from a seed. */
+/** Generates the named synthetic workloads from a seed. */
 public final class Workloads {
   private static final int CORES = 4;
   private static final int SHARING = 8;
@@ -14,7 +14,7 @@ public final class Workloads {
   private static final double THRASHING = 10;
   private static final double MEAN_CPU = 30;
 
-  /** Names, in the order of tables. */
+  /** The workload names, in display order. */
   public static final List<String> NAMES =
       List.of(
           "poisson",
@@ -30,7 +30,7 @@ public final class Workloads {
 
   private Workloads() {}
 
-  /** What each of them is, in one line. */
+  /** Returns a one-line description of a workload. */
   public static String meaning(String name) {
     return switch (name) {
       case "poisson" -> "Poisson arrivals at all nodes, exponential CPU demand, load 0.8";
@@ -49,10 +49,10 @@ public final class Workloads {
   }
 
   /**
-   * One scenario.
+   * Generates the scenario for a named workload.
    *
-   * @param nodes 2 or more
-   * @param tasks 1 or more
+   * @param nodes the number of machines, at least 2
+   * @param tasks the number of tasks, at least 1
    */
   public static Scenario of(String name, int nodes, int tasks, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -116,12 +116,12 @@ public final class Workloads {
     return -mean * Math.log(1 - random.nextDouble());
   }
 
-  /** Pareto's distribution, cut off. */
+  /** Draws from a Pareto distribution, capped at a maximum. */
   static double pareto(double least, double shape, double most, RandomGenerator random) {
     return Math.min(most, least / Math.pow(1 - random.nextDouble(), 1 / shape));
   }
 
-  /** A small image: what most processes have. */
+  /** Draws the memory size of a typical small task, in MiB. */
   private static int smallMemory(RandomGenerator random) {
     return 20 + random.nextInt(180);
   }
@@ -130,7 +130,7 @@ public final class Workloads {
     return heavy ? pareto(2, 1.1, 3_600, random) : 0.1 + exponential(MEAN_CPU, random);
   }
 
-  /** Mean CPU demand: measured, since the tail is cut. */
+  /** Returns the sample mean. The cap on the tail makes the analytic mean inapplicable. */
   private static double mean(double[] demands) {
     return Arrays.stream(demands).average().orElse(1);
   }

@@ -1,2 +1,5 @@
-/** Machines, tasks, network and failures under virtual time, and what schedules them. */
+/**
+ * A virtual-time model of machines, tasks, the network and failures, and the drivers that schedule
+ * it.
+ */
 package dev.mosey.sim.cluster;

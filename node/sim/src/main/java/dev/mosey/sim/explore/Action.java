@@ -4,10 +4,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * One thing that may happen next.
+ * A possible transition from an explored state.
  *
- * @param what for the trace: who, then what
- * @param step changes a copy of the world
+ * @param what describes the actor and the action for the trace
+ * @param step mutates a copy of the state
  */
 record Action(Supplier<String> what, Consumer<ExploredState> step) {
   ExploredState apply(ExploredState before) {

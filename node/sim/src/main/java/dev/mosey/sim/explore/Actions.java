@@ -22,7 +22,7 @@ import dev.mosey.protocol.wire.TakeImage;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Everything that may happen next in a world, always in the same order. */
+/** Enumerates the actions that are enabled in a state, in a deterministic order. */
 final class Actions {
   private final ExploredState world;
   private final List<Action> actions = new ArrayList<>();
@@ -145,7 +145,7 @@ final class Actions {
     w.changeHost(name).isDead(body, w.nowAt(name));
   }
 
-  /** All that is being killed there is gone. */
+  /** Completes all kills in progress on the host. */
   static void allDie(ExploredState w, NodeName name) {
     for (ModelWorkload body : List.copyOf(w.host(name).bodies)) {
       if (body.dying()) {
@@ -179,8 +179,8 @@ final class Actions {
   }
 
   /**
-   * Whether a report would say something new: to the home, or else than the newest under way. One
-   * of an empty host matters only until the home has heard of this session.
+   * True if a report would differ from both the home's view and the newest report in flight. An
+   * empty host's report matters only until the home has heard from its current session.
    */
   private boolean isReportNews(HostNode host) {
     HostLink link = world.home.machine.links().host(host.name);
@@ -309,7 +309,7 @@ final class Actions {
     w.changeHome().take(w, List.of(new BooksCommand.Thaw(job, null)));
   }
 
-  /** The home's disk: what waits for it when the home dies is on it or not. */
+  /** Adds disk stalls, and a crash just after the pending write has become durable. */
   private void disk() {
     String home = column(world.home.name);
     if (world.home.isStalled()) {
@@ -370,7 +370,7 @@ final class Actions {
                 w.changeHome().restart(w, w.opener());
               }
             });
-        // Only a home that has heard of the one machine notices that it is another one.
+        // A home detects a duplicate only if it remembers the original, so exclude home crashes.
         if (world.profile.homeCrashes == 0 && !name.equals(world.home.name)) {
           add(
               column(name),
@@ -384,7 +384,9 @@ final class Actions {
     }
   }
 
-  /** What the keeper had to tell is told before: it waits until the daemon has heard it. */
+  /**
+   * Adds the steps of a graceful restart. The handover waits until all keeper events are processed.
+   */
   private void restartOnPurpose(HostNode host) {
     NodeName name = host.name;
     if (world.handOversLeft > 0 && !host.guests.handsOver()) {

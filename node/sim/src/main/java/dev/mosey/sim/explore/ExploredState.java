@@ -27,11 +27,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A home, two hosts, what is under way between them, and time. Copied before it is changed; parts
- * that do not change are shared.
+ * One state of the model: a home, two hosts, the messages in flight, and the time. States are
+ * copy-on-write and share their unchanged parts.
  *
- * <p>The clocks differ as much as they may: in each step of time the home's goes on by 1010 ms and
- * the hosts' by 1000 ms, so that the home's waiting is as short as a lease of the slowest host.
+ * <p>The clocks have the maximum allowed drift. In each time step the home's clock advances by 1010
+ * ms and the hosts' by 1000 ms, which is the worst case for lease expiry.
  */
 final class ExploredState implements ModelEnvironment {
   static final long HOST_STEP = 1_000;
@@ -90,7 +90,7 @@ final class ExploredState implements ModelEnvironment {
     this.profile = profile;
   }
 
-  /** A world in which everything was submitted and nothing has begun. */
+  /** Returns the initial state, in which all jobs are submitted and none has started. */
   static ExploredState begin(Profile profile) {
     ExploredState world = new ExploredState(profile);
     world.net = new ArrayList<>();
@@ -125,7 +125,7 @@ final class ExploredState implements ModelEnvironment {
     return host;
   }
 
-  /** Nothing is sent by the clock but what a host's tick leads to: reports are the adversary's. */
+  /** Disables periodic reports, because the explorer decides when a host reports. */
   @Override
   public GuestsSettings settings() {
     return new GuestsSettings(
@@ -196,13 +196,13 @@ final class ExploredState implements ModelEnvironment {
     return copy;
   }
 
-  /** The home, to be changed in this copy. */
+  /** Replaces the shared home with a private copy and returns the copy. */
   HomeNode changeHome() {
     home = home.copy();
     return home;
   }
 
-  /** The host, to be changed in this copy. */
+  /** Replaces the shared host with a private copy and returns the copy. */
   HostNode changeHost(NodeName name) {
     if (a.name.equals(name)) {
       a = a.copy();
@@ -244,7 +244,6 @@ final class ExploredState implements ModelEnvironment {
     return new ClockReading(boot, boot);
   }
 
-  /** Whether this node has the image now. */
   @Override
   public boolean has(NodeName node, String blob) {
     if (node.equals(home.name) && home.images.contains(blob)) {
@@ -254,7 +253,9 @@ final class ExploredState implements ModelEnvironment {
         || (b.name.equals(node) && b.images.contains(blob));
   }
 
-  /** Puts a message under way; where there are too many of its kind the oldest is lost. */
+  /**
+   * Adds a message in flight. If too many of its type are on the same route, the oldest is lost.
+   */
   @Override
   public void send(NodeName from, NodeName to, WireMessage message) {
     List<InFlightMessage> changed = new ArrayList<>(net);
@@ -277,7 +278,7 @@ final class ExploredState implements ModelEnvironment {
     net = changed;
   }
 
-  /** Drops what would change nothing any more whenever it arrived. */
+  /** Drops the messages that can no longer have any effect. */
   void dropDead() {
     boolean any = false;
     for (InFlightMessage each : net) {

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Visits every world that can be reached, breadth first, so that the first fault found has a
- * shortest way to it. A world is told from another by a fingerprint of 64 bits: with a million
- * worlds the chance that two different ones are taken for one is about 1 in 40 million.
+ * A model checker that visits every reachable state breadth first, so that the first violation has
+ * a shortest trace. States are identified by a 64-bit fingerprint. With a million states, the
+ * chance of a collision is about 1 in 40 million.
  */
 public final class Explorer {
   private final Profile profile;
@@ -23,15 +23,15 @@ public final class Explorer {
   private int livenessChecks;
 
   /**
-   * What came of it.
+   * The outcome of an exploration.
    *
-   * @param states different worlds visited; on random walks, which tell none apart, all of them
-   * @param transitions steps taken, to known worlds as well
-   * @param depth steps to the farthest world
-   * @param livenessChecks worlds from which a fair schedule was tried
-   * @param complete whether every world was visited
-   * @param fault what was broken, or null
-   * @param trace one line for each step to the fault
+   * @param states the number of distinct states visited; random walks also count repeated states
+   * @param transitions the number of actions applied, including those that led to known states
+   * @param depth the length of the longest path
+   * @param livenessChecks the number of states from which a fair schedule was run
+   * @param complete true if every reachable state was visited
+   * @param fault the violated invariant, or null
+   * @param trace one line per action leading to the violation
    */
   public record Result(
       int states,
@@ -41,7 +41,7 @@ public final class Explorer {
       boolean complete,
       String fault,
       List<String> trace) {
-    /** One line, and the trace if there is a fault. */
+    /** Returns a summary line, followed by the trace if there was a violation. */
     public String describe(String name) {
       StringBuilder text =
           new StringBuilder()
@@ -66,23 +66,23 @@ public final class Explorer {
     this.statesMax = statesMax;
   }
 
-  /** Visits everything within the profile's bounds, or stops at the first fault. */
+  /** Explores all states within the profile's bounds, stopping at the first violation. */
   public static Result explore(Profile profile) {
     return explore(profile, profile.statesMax);
   }
 
-  /** The same, giving up after so many worlds: the nearest ones. */
+  /** Explores only the {@code statesMax} states nearest to the initial state. */
   public static Result explore(Profile profile, int statesMax) {
     return new Explorer(profile, statesMax).run();
   }
 
   /**
-   * Goes through long random histories where there are too many worlds to visit them all. Each ends
-   * with a fair schedule.
+   * Runs random walks through a state space too large to exhaust. Each walk ends with a liveness
+   * check.
    *
-   * @param seed the same seed, the same histories
-   * @param walks how many
-   * @param steps length of each at most
+   * @param seed determines the walks
+   * @param walks the number of walks
+   * @param steps the maximum length of a walk
    */
   public static Result walk(Profile profile, long seed, int walks, int steps) {
     int taken = 0;
@@ -178,7 +178,7 @@ public final class Explorer {
     return true;
   }
 
-  /** The steps to a world, taken again from the beginning. */
+  /** Reconstructs the trace to a state by replaying its actions from the initial state. */
   private List<String> way(int number) {
     List<Integer> steps = new ArrayList<>();
     for (int at = number; at > 0; at = parents[at]) {

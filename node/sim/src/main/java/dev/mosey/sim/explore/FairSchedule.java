@@ -10,14 +10,14 @@ import dev.mosey.protocol.job.FrozenBy;
 import java.util.List;
 
 /**
- * From any world, with all faults over: every message arrives, everybody speaks and looks at the
- * clock, what waits is placed. Then every move must end, everything must run, and once the bodies
- * have ended everything must be recorded and forgotten.
+ * Checks liveness by continuing from a state without further faults: all messages arrive, all nodes
+ * report and tick, and pending tasks are placed. Every migration must then end and every task must
+ * run. After the workloads exit, the home must record the exits and the hosts must clean up.
  */
 final class FairSchedule {
   private static final int ROUNDS_MAX = 40;
 
-  /** Rounds after which a restart waits no longer. */
+  /** The number of rounds that a handover waits for tasks that are not ready. */
   private static final int PATIENCE = 5;
 
   private final ExploredState world;
@@ -66,7 +66,7 @@ final class FairSchedule {
     Actions.homeTick(world);
     for (Job job : world.home.books().jobs()) {
       if (!job.waiting().isEmpty()) {
-        // Not every other round the same: else it may meet the one that is full each time.
+        // Strict alternation could pick the full host every time.
         HostNode host = (round + round / 3 + job.number()) % 2 == 0 ? world.a : world.b;
         Actions.place(world, job.number(), host.id());
       }
@@ -78,7 +78,7 @@ final class FairSchedule {
     Invariants.check(world);
   }
 
-  /** A restart that was begun ends: what does not get ready within a while leaves. */
+  /** Completes a handover in progress, evicting the tasks if they are not ready in time. */
   private void restart(NodeName name, int round) {
     boolean late = world.host(name).guests.handsOver() && round % PATIENCE == PATIENCE - 1;
     if (late && !world.host(name).guests.isReadyToHandOver()) {
@@ -99,7 +99,7 @@ final class FairSchedule {
     }
   }
 
-  /** Each process that has not ended runs where the books say, and nothing is between two hosts. */
+  /** True if every unfinished task runs on its assigned host and no migration is in progress. */
   private boolean runs() {
     for (Job job : world.home.books().jobs()) {
       TaskState element = job.element(0);
@@ -122,7 +122,7 @@ final class FairSchedule {
         .allMatch(guest -> guest.phase() == Guest.Phase.RUNNING || guest.phase().isOver());
   }
 
-  /** Each process that somebody wishes frozen has left its host, or stands still there. */
+  /** True if every manually frozen task has left its host or is paused there. */
   private boolean isFrozen() {
     for (Job job : world.home.books().jobs()) {
       TaskState element = job.element(0);

@@ -1,25 +1,25 @@
 package dev.mosey.sim.explore;
 
-/** What may befall a node of a {@link Fleet}, or the network between its nodes. */
+/** The node and network faults that can be injected into a {@link Fleet}. */
 enum FaultKind {
-  /** The daemon is killed with all it runs, and comes back. */
+  /** The daemon and its workloads are killed, and the daemon restarts. */
   KILLED,
-  /** The machine loses its power: the clock that counts from its boot begins anew as well. */
+  /** The machine loses power, which also resets its boot-time clock. */
   POWER_LOST,
-  /** The daemon is stopped for a while, its keeper goes on; then it finds all that was sent. */
+  /** The daemon is suspended while its keeper runs. Messages queue until the daemon resumes. */
   FROZEN,
-  /** The home's disk takes nothing for a while. */
+  /** Writes to the home's disk block temporarily. */
   DISK_STALLS,
-  /** The home fails to write, and opens its books again; its host runs on. */
+  /** The home reopens its job records after a failed write. The node's host keeps running. */
   BOOKS_REOPENED,
-  /** The daemon is killed and loses the books of its home: a backup of them is brought back. */
+  /** The daemon is killed, and its job records are restored from an older backup. */
   BOOKS_LOST,
-  /** The daemon is restarted on purpose and hands its bodies to the next. */
+  /** The daemon restarts gracefully and hands its workloads over to its successor. */
   HANDED_OVER,
-  /** It and some others are on one side of a cut, the rest on the other. */
+  /** The node and some others are partitioned from the rest. */
   CUT_OFF,
-  /** What it says is lost, what is said to it arrives. */
+  /** The node's outgoing messages are lost. */
   MUTE,
-  /** What is said to it is lost, what it says arrives. */
+  /** The node's incoming messages are lost. */
   DEAF
 }

@@ -33,36 +33,37 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
 /**
- * The whole protocol in virtual time: many homes and hosts, the very classes of the live node, each
- * on a clock of its own; a network that delays, repeats, reorders and loses; machines that join,
- * die, freeze, are cut off, and come back with older books. All of it is drawn from the seed.
+ * A deterministic simulation of the whole protocol, using the production state machines of many
+ * homes and hosts with drifting clocks. The network delays, duplicates, reorders and drops
+ * messages. Machines join, crash, hang, are partitioned and restore old backups, all drawn from the
+ * seed.
  *
- * <p>Where {@link Explorer} visits every order of few events, this runs long histories of many
- * nodes. What must hold is checked after every event, for the nodes that it touched: what runs is
- * what the books say, no process runs twice, no incarnation is given out twice, nothing ends twice.
- * When the faults are over everything must come to its end and be forgotten by its hosts.
+ * <p>Whereas {@link Explorer} tries every order of a few events, this class runs long histories on
+ * many nodes. After each event it checks the affected nodes: running tasks match the job records,
+ * no task runs twice, no attempt number is reused, and no task finishes twice. Once the faults
+ * stop, every task must finish and be cleaned up by its host.
  */
 public final class Fleet implements ModelEnvironment {
-  /** The clocks' rates differ by less than the one per cent that is promised. */
+  /** Keeps any two clock rates within the one percent that the protocol tolerates. */
   private static final double DRIFT = 0.0045;
 
   private static final long FAIR_MILLIS = 600_000;
   private static final int TRACE_KEPT = 60;
 
-  /** What is killed is gone by then; homes wait for a little more, as the live ones do. */
+  /** The maximum time that a kill takes. Homes wait slightly longer, as in production. */
   private static final long KILL_MILLIS = 200;
 
-  /** A guest at its own home runs without a deadline: one as late as this. */
+  /** A deadline this late means no lease, as for a task that runs on its home node. */
   private static final long NO_LEASE = Long.MAX_VALUE / 8;
 
   /**
-   * What came of one seed.
+   * The outcome of one seed.
    *
-   * @param events how many were simulated
-   * @param ended jobs that came to their end
-   * @param restarts how often a job was given out again or moved, as far as the books know
-   * @param fault the promise that was broken; null when all held
-   * @param trace what happened last before the fault
+   * @param events the number of simulated events
+   * @param ended the number of finished jobs
+   * @param restarts the number of restarts and migrations in the job records
+   * @param fault the violated invariant, or null
+   * @param trace the last events before the violation
    */
   public record Result(
       long seed, long events, int ended, long restarts, String fault, List<String> trace) {}
@@ -173,17 +174,17 @@ public final class Fleet implements ModelEnvironment {
     time = Math.max(time, until);
   }
 
-  /** Lets something happen then. */
+  /** Schedules an action at an absolute time. */
   void at(long when, Runnable what) {
     queue.add(new Event(Math.max(when, time), number++, what));
   }
 
-  /** Lets something happen after so long. */
+  /** Schedules an action after a delay. */
   void after(long millis, Runnable what) {
     at(time + millis, what);
   }
 
-  /** What happened, for the trace of a fault. */
+  /** Appends an event to the bounded trace that is printed on a violation. */
   void note(String who, Object what) {
     if (trace.size() == TRACE_KEPT) {
       trace.removeFirst();
@@ -223,7 +224,7 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  /** Gives a waiting process to a host that its home need not know the newest of. */
+  /** Places a pending task on a random host, whose current state the home may not know. */
   private void place(FleetNode node, Job job) {
     FleetNode target = nodes.get(random.nextInt(nodes.size()));
     if (network.calm() && (target.down || target.host.guests.freeSlots() == 0)) {
@@ -236,7 +237,7 @@ public final class Fleet implements ModelEnvironment {
         new BooksCommand.Place(List.of(new Assignment(job.number(), List.of(Run.of(0)), host))));
   }
 
-  /** A home takes a command, if its daemon can. */
+  /** Passes a command to the node's home, unless the daemon is down or suspended. */
   void order(FleetNode node, BooksCommand command) {
     if (node.acts()) {
       node.home.take(this, List.of(command));
@@ -244,7 +245,7 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  /** A host takes an input, if its daemon can. */
+  /** Passes an input to the node's host, unless the daemon is down or suspended. */
   void take(FleetNode node, HostInput input) {
     if (node.acts()) {
       node.host.take(input, this);
@@ -252,7 +253,9 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  /** After anything that may have changed a node's bodies. */
+  /**
+   * Schedules exits, kills and lease checks after any change to a host, and checks the invariants.
+   */
   void touched(FleetNode node) {
     long deadline = Long.MAX_VALUE;
     for (ModelWorkload body : node.host.bodies) {
@@ -358,7 +361,7 @@ public final class Fleet implements ModelEnvironment {
     return true;
   }
 
-  /** Lets go on what somebody froze or a backup holds: at the end nobody is there to do it. */
+  /** Thaws frozen jobs and releases those held after a restore, so that all jobs can finish. */
   void releaseAll() {
     for (FleetNode node : homes()) {
       for (Job job : List.copyOf(node.home.books().jobs())) {
@@ -409,7 +412,7 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  /** A stopped daemon goes on: it takes what has waited for it before anything else. */
+  /** Resumes a suspended daemon, which first processes its queued events and messages. */
   void thaws(FleetNode node) {
     node.frozen = false;
     learn(node);
@@ -418,7 +421,7 @@ public final class Fleet implements ModelEnvironment {
     }
   }
 
-  // ---- Ground ----
+  // ---- ModelEnvironment ----
 
   @Override
   public ClockReading nowAt(NodeName node) {
@@ -484,7 +487,7 @@ public final class Fleet implements ModelEnvironment {
     return LeaseRules.USUAL.marginMillis();
   }
 
-  /** All guests that run at this node now. */
+  /** Returns the guests that are running on the node. */
   static List<Guest> running(FleetNode node) {
     return node.host.guests.all().stream()
         .filter(guest -> guest.phase() == Guest.Phase.RUNNING)

@@ -3,16 +3,16 @@ package dev.mosey.sim.explore;
 import dev.mosey.policy.lease.SafetyRules;
 
 /**
- * How large a {@link Fleet} is, and what befalls it.
+ * The size and fault rate of a {@link Fleet}.
  *
- * @param nodes machines, 2 to 10,000; each is a host, and the first of them homes too
- * @param homes how many are homes, 1 to {@code nodes}
- * @param slots of each host
- * @param jobs submitted in all, at times drawn from the seed
- * @param upheavalMillis so long faults are drawn; then they are over, and all must come to its end
- * @param faultsPerNode how many befall each node in that time, on average
- * @param rules which are in force
- * @param joining how many of the nodes that are no homes join only while the faults are drawn
+ * @param nodes the number of machines, 2 to 10,000; all are hosts
+ * @param homes how many of the first nodes are also homes, 1 to {@code nodes}
+ * @param slots the number of slots per host
+ * @param jobs the total number of jobs, submitted at random times
+ * @param upheavalMillis the duration of the fault phase, after which all jobs must finish
+ * @param faultsPerNode the mean number of faults per node
+ * @param rules the enabled safety rules
+ * @param joining the number of non-home nodes that join during the fault phase
  */
 public record FleetConfig(
     int nodes,
@@ -23,11 +23,11 @@ public record FleetConfig(
     double faultsPerNode,
     SafetyRules rules,
     int joining) {
-  /** Thousands of seeds a minute. */
+  /** Small enough to run thousands of seeds per minute. */
   public static final FleetConfig SMALL =
       new FleetConfig(8, 3, 2, 12, 60_000, 1.5, SafetyRules.SAFE);
 
-  /** Hundreds of nodes. */
+  /** A cluster with hundreds of nodes. */
   public static final FleetConfig LARGE =
       new FleetConfig(300, 40, 2, 600, 120_000, 2, SafetyRules.SAFE);
 
@@ -42,7 +42,7 @@ public record FleetConfig(
     }
   }
 
-  /** One whose nodes are all there from the beginning. */
+  /** Creates a configuration in which all nodes are members from the start. */
   public FleetConfig(
       int nodes,
       int homes,
@@ -54,7 +54,7 @@ public record FleetConfig(
     this(nodes, homes, slots, jobs, upheavalMillis, faultsPerNode, rules, 0);
   }
 
-  /** The same under other rules. */
+  /** Returns a copy with different safety rules. */
   public FleetConfig under(SafetyRules other) {
     return new FleetConfig(
         nodes, homes, slots, jobs, upheavalMillis, faultsPerNode, other, joining);

@@ -7,12 +7,12 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** Lets faults befall a {@link Fleet}, and ends them. */
+/** Injects faults into a {@link Fleet} and schedules their repair. */
 final class FleetFaults {
   private static final FaultKind[] ALL = FaultKind.values();
   private static final long LONGEST = 40_000;
 
-  /** How long a daemon that is to hand over waits for what is not ready. */
+  /** How long a handover waits for tasks that are not ready. */
   private static final long HAND_OVER_MILLIS = 4_000;
 
   private final Fleet fleet;
@@ -23,7 +23,7 @@ final class FleetFaults {
     this.end = end;
   }
 
-  /** One fault, drawn from the seed. */
+  /** Injects a random fault into a random node. */
   void strike() {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));
@@ -47,7 +47,7 @@ final class FleetFaults {
     }
   }
 
-  /** Nothing goes wrong any more, and what was wrong is mended. */
+  /** Ends the fault phase and repairs all remaining faults. */
   void over() {
     fleet.network.becomesCalm();
     for (FleetNode node : fleet.nodes) {
@@ -105,7 +105,7 @@ final class FleetFaults {
     }
   }
 
-  /** What a stopped daemon has written it learns when it goes on. */
+  /** Ends a disk stall. A suspended daemon sees the completed write only after it resumes. */
   private void goesOn(FleetNode node) {
     if (node.frozen) {
       fleet.after(HAND_OVER_MILLIS, () -> goesOn(node));
@@ -123,8 +123,9 @@ final class FleetFaults {
   }
 
   /**
-   * The backup is one of now; what the home does until it dies is lost. Its hosts then know of
-   * later openings than the backup does.
+   * Takes a backup now and later crashes the home, losing all changes in between. The home may
+   * first reopen its job records, so that the hosts have seen a newer generation than the backup
+   * has.
    */
   private void loseBooks(FleetNode node, long millis) {
     if (node.home == null) {
@@ -138,7 +139,7 @@ final class FleetFaults {
     fleet.after(
         millis,
         () -> {
-          // Of two backups that are brought back, the second must know of the first.
+          // Skip a backup that predates another restore, because it would reuse that epoch.
           boolean last = node.home.books().id().epoch() == epoch;
           if (last && node.acts() && fleet.time() < end) {
             fleet.note(node.name.value(), "crashes and will be restored from its backup");

@@ -13,23 +13,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What must hold in a {@link Fleet} after every event. Only what the event touched is looked at;
- * what must hold of each event of the books is checked by {@link HomeNode}.
+ * Checks the invariants of a {@link Fleet} after each event, for the affected nodes only. {@link
+ * HomeNode} checks the invariants of journal events.
  */
 final class FleetInvariants {
   private final Fleet fleet;
 
-  /** Where something of a process runs. */
+  /** The nodes on which each task has an active workload. */
   private final Map<ProcessId, Set<FleetNode>> runs = new HashMap<>();
 
-  /** What runs at a node, as it was at the last look. */
+  /** The active tasks of each node at its last check. */
   private final Map<NodeName, Set<ProcessId>> here = new HashMap<>();
 
   FleetInvariants(Fleet fleet) {
     this.fleet = fleet;
   }
 
-  /** After a host did anything. */
+  /** Checks a node after any action of its host. */
   void host(FleetNode node) {
     Set<ProcessId> now = new HashSet<>();
     for (ModelWorkload body : node.host.bodies) {
@@ -51,14 +51,14 @@ final class FleetInvariants {
     guests(node);
   }
 
-  /** After a home did anything. */
+  /** Checks a node after any action of its home. */
   void home(FleetNode node) {
     for (Job job : node.home.books().jobs()) {
       process(new ProcessId(node.name, job.number(), ProcessId.SINGLE));
     }
   }
 
-  /** What runs of a process is what its books say, and once. */
+  /** Checks that at most one attempt of the task runs, and that it matches the job records. */
   private void process(ProcessId id) {
     Set<FleetNode> at = runs.getOrDefault(id, Set.of());
     int running = 0;
@@ -110,7 +110,7 @@ final class FleetInvariants {
     }
   }
 
-  /** What has not come to its end, in a few words. */
+  /** Summarizes the unfinished jobs and remaining guests. */
   String unended() {
     List<String> left = new ArrayList<>();
     for (FleetNode node : fleet.nodes) {
@@ -124,7 +124,7 @@ final class FleetInvariants {
     return left.size() + " left: " + String.join("; ", left.subList(0, Math.min(3, left.size())));
   }
 
-  /** Every job that was acknowledged is in its books, or was in some that are lost. */
+  /** Checks that every acknowledged job is recorded, unless a restore from backup discarded it. */
   void nothingLost() {
     int kept = 0;
     for (FleetNode node : fleet.homes()) {

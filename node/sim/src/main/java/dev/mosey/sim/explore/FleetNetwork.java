@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** The network of a {@link Fleet}: which messages are lost, repeated or late, until all is calm. */
+/**
+ * The network of a {@link Fleet}, which drops, duplicates and delays messages during the fault
+ * phase.
+ */
 final class FleetNetwork {
-  /** A cut: what is said from a node of the one set to one of the other is lost. */
+  /** A one-way partition that drops all messages from one set of nodes to another. */
   record Cut(Set<NodeName> from, Set<NodeName> to) {}
 
   private static final double LOST = 0.03;
@@ -24,7 +27,7 @@ final class FleetNetwork {
     this.random = random;
   }
 
-  /** After how many milliseconds a message arrives, each time that it does. */
+  /** Returns the delay in milliseconds of each delivered copy of a message; empty if it is lost. */
   List<Long> delays(NodeName from, NodeName to) {
     if (from.equals(to)) {
       return List.of(0L);
@@ -63,7 +66,7 @@ final class FleetNetwork {
     cuts.remove(cut);
   }
 
-  /** From now on everything arrives, soon and once. */
+  /** Ends all faults, so that every later message arrives promptly and exactly once. */
   void becomesCalm() {
     calm = true;
     cuts.clear();

@@ -8,42 +8,44 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Set;
 
-/** One machine of a {@link Fleet}: a host, perhaps a home, a clock that is not quite right. */
+/** One machine of a {@link Fleet}, with a host, an optional home and a drifting clock. */
 final class FleetNode {
-  /** A body by the name its keeper has for it. */
+  /** Identifies the workload of one attempt. */
   record Started(ProcessId id, int incarnation) {}
 
   final NodeName name;
   final HostNode host;
 
-  /** Null where the node is no home. */
+  /** Null if the node is not a home. */
   HomeNode home;
 
-  /** With which its home comes back; null = with the books that it has. */
+  /** The journal to restore at the next restart, or null to keep the current one. */
   HomeNode.Entry backup;
 
-  /** How fast its clock runs, beside true time. */
+  /** The rate of the node's clock relative to true time. */
   private final double rate;
 
-  /** True time at which its boot-time clock stood at zero. */
+  /** The true time at which the boot-time clock read zero. */
   private double bootedAt;
 
-  /** The machine is off, or its daemon dead. */
+  /** True while the machine is off or its daemon is dead. */
   boolean down;
 
-  /** The daemon is stopped; its keeper is not. */
+  /** True while the daemon is suspended. The keeper keeps running. */
   boolean frozen;
 
-  /** What a stopped daemon finds when it goes on. */
+  /** The messages that arrived while the daemon was suspended. */
   final Deque<InFlightMessage> waiting = new ArrayDeque<>();
 
-  /** Whose ends have been drawn. */
+  /** The workloads whose exit is already scheduled. */
   final Set<Started> begun = new HashSet<>();
 
-  /** Whose deaths have been drawn. */
+  /** The workloads whose kill is already scheduled to complete. */
   final Set<Started> killed = new HashSet<>();
 
-  /** True time of the keeper's next look; what was asked for later is void. */
+  /**
+   * The true time of the keeper's next lease check. Checks scheduled for other times are ignored.
+   */
   long keeperAt = Long.MAX_VALUE;
 
   FleetNode(NodeName name, HostNode host, double rate, double bootedAt) {
@@ -53,7 +55,7 @@ final class FleetNode {
     this.bootedAt = bootedAt;
   }
 
-  /** Whether its daemon can do anything now. */
+  /** True if the daemon can process events. */
   boolean acts() {
     return !down && !frozen;
   }
@@ -62,12 +64,12 @@ final class FleetNode {
     return new ClockReading(trueMillis, (long) ((trueMillis - bootedAt) * rate));
   }
 
-  /** The first millisecond of true time at which its boot-time clock shows this or more. */
+  /** Returns the true time by which the boot-time clock has reached the given value. */
   long trueAt(long bootMillis) {
     return (long) Math.ceil(bootMillis / rate + bootedAt) + 1;
   }
 
-  /** The machine was off: its boot-time clock begins anew. */
+  /** Resets the boot-time clock after a power loss. */
   void boots(long trueMillis) {
     bootedAt = trueMillis - 1;
   }

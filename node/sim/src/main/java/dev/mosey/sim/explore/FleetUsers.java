@@ -15,11 +15,13 @@ import dev.mosey.sim.PlainJob;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** What people and balancers ask of a {@link Fleet}. */
+/** Generates random user and balancer requests for a {@link Fleet}. */
 final class FleetUsers {
   private FleetUsers() {}
 
-  /** One in two moves live under a short lease, the others begin again under a longer one. */
+  /**
+   * Half of the jobs migrate live and have a short lease. The others restart and have a longer one.
+   */
   static JobSpec spec(SplittableRandom random) {
     boolean live = random.nextBoolean();
     return PlainJob.of(
@@ -31,7 +33,7 @@ final class FleetUsers {
         random.nextInt(5) == 0 ? NodeLoss.FAIL : NodeLoss.RESTART);
   }
 
-  /** One wish: a move by its host or its home, a freeze, a thaw, a cancel. */
+  /** Issues one random request to migrate, freeze, thaw or cancel a task. */
   static void meddle(Fleet fleet, boolean calm) {
     SplittableRandom random = fleet.random;
     FleetNode node = fleet.nodes.get(random.nextInt(fleet.nodes.size()));

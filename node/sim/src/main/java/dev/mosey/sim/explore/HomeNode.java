@@ -23,10 +23,11 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The home: the real {@link HomeMachine} with its journal, which survives, and checks on events.
+ * Models a home: the production {@link HomeMachine}, a journal that survives crashes, and invariant
+ * checks on every event.
  */
 final class HomeNode {
-  /** The journal as a list that is shared between worlds; newest first. */
+  /** An entry of the journal, an immutable linked list (newest first) that states share. */
   record Entry(BooksEvent event, Entry before) {}
 
   final NodeName name;
@@ -34,19 +35,19 @@ final class HomeNode {
   Entry journal;
   final TreeSet<String> images = new TreeSet<>();
 
-  /** The last incarnation of each job that books which are lost have given out. */
+  /** The highest attempt number of each job in job records that have since been lost. */
   private Map<Long, Integer> lost = Map.of();
 
-  /** Whether its disk stalls: what it begins to write now does not come to an end. */
+  /** True while the disk is stalled, so that new writes do not complete. */
   private boolean stalls;
 
-  /** What it has decided, and its disk has not taken yet; else null. */
+  /** The decided batch that is waiting for the disk, or null. */
   private BatchResult unwritten;
 
-  /** Orders are numbered as they leave: leases may go on before an older turn is written. */
+  /** Orders are numbered when sent, because lease renewals can overtake an unwritten batch. */
   private long ordersSent;
 
-  /** Jobs that were acknowledged, and are not in the backup that was brought back. */
+  /** The number of acknowledged jobs that were missing from restored backups. */
   int forgotten;
 
   HomeNode(NodeName name) {
@@ -70,7 +71,7 @@ final class HomeNode {
     return machine.books();
   }
 
-  /** Takes commands as one batch, journals, and executes what follows from it. */
+  /** Decides the commands as one batch, journals the events and executes the effects. */
   void take(ModelEnvironment ground, List<BooksCommand> batch) {
     if (unwritten != null) {
       batch.forEach(command -> renew(command, ground));
@@ -87,7 +88,7 @@ final class HomeNode {
     }
   }
 
-  /** While it writes it only lets leases go on; all else is asked for again. */
+  /** During a pending write the home only renews leases. Other commands must be retried. */
   private void renew(BooksCommand command, ModelEnvironment ground) {
     if (command instanceof BooksCommand.HostReport(var report)) {
       for (HomeEffect effect : machine.renew(report, ground.nowAt(name))) {
@@ -137,7 +138,7 @@ final class HomeNode {
         new Orders(all.books(), ordersSent, all.to(), all.answers(), all.orders(), all.specs()));
   }
 
-  /** Its disk takes nothing, until {@link #goesOn}. */
+  /** Stalls the disk until {@link #goesOn} is called. */
   void stalls() {
     stalls = true;
   }
@@ -146,12 +147,12 @@ final class HomeNode {
     return stalls;
   }
 
-  /** What it has decided and not written; null unless it waits for its disk. */
+  /** Returns the batch that is waiting for the disk, or null. */
   BatchResult unwritten() {
     return unwritten;
   }
 
-  /** Its disk takes again what it is given, and has taken what waited. */
+  /** Ends the stall and completes the pending write. */
   void goesOn(ModelEnvironment ground) {
     stalls = false;
     BatchResult turn = unwritten;
@@ -161,7 +162,7 @@ final class HomeNode {
     }
   }
 
-  /** The home dies as its disk has taken what waited, before anybody heard of it. */
+  /** Crashes the home after the pending write is durable but before its effects are executed. */
   void restartAfterWrite(ModelEnvironment ground, HostId by) {
     journal(unwritten);
     unwritten = null;
@@ -181,7 +182,7 @@ final class HomeNode {
         new Image(image.blob(), image.format(), name, 0, 0, image.takenAtMillis()));
   }
 
-  /** The home dies and opens its books again from the journal. */
+  /** Crashes the home and recovers the job records from the journal. */
   void restart(ModelEnvironment ground, HostId by) {
     Books replayed = replay(ground);
     if (machine != null && unwritten == null && !replayed.equals(books())) {
@@ -191,7 +192,7 @@ final class HomeNode {
     open(replayed, false, ground, by);
   }
 
-  /** The home dies and loses its books; those of a backup are brought back. */
+  /** Crashes the home and replaces its job records with a backup. */
   void bringBack(Entry backup, ModelEnvironment ground, HostId by) {
     Map<Long, Integer> given = new HashMap<>(lost);
     books().jobs().forEach(job -> given.merge(job.number(), lastIncarnation(job), Math::max));
@@ -222,12 +223,12 @@ final class HomeNode {
     take(ground, List.of(new BooksCommand.Open(by, "store", fromBackup, fromBackup)));
   }
 
-  /** Whether books that are lost gave out this incarnation: these need not know of it. */
+  /** True if the attempt was issued by lost job records, so the current ones may not know it. */
   boolean isOfLostBooks(long job, int incarnation) {
     return incarnation <= lost.getOrDefault(job, 0);
   }
 
-  /** The last that these books have given out; 0 = none. */
+  /** Returns the highest attempt number issued for the job, or 0 if there is none. */
   static int lastIncarnation(Job job) {
     TaskState element = job.element(0);
     return element != null
@@ -235,7 +236,7 @@ final class HomeNode {
         : job.isEnded() ? job.ending(0).incarnation() : 0;
   }
 
-  /** How often something was given out again, or moved. */
+  /** Counts the restarts and migrations in the journal. */
   long restarts() {
     long restarts = 0;
     for (Entry entry = journal; entry != null; entry = entry.before()) {
@@ -253,7 +254,7 @@ final class HomeNode {
     return new Known(given, known.host, known.cancelled, known.ended, known.frozen);
   }
 
-  /** What an event is checked against. */
+  /** The state of a task against which the next event is checked. */
   private record Known(
       int incarnation, HostId host, boolean cancelled, boolean ended, boolean frozen) {
     static Known of(Job job) {
@@ -273,7 +274,7 @@ final class HomeNode {
     }
   }
 
-  /** What must hold of every event, given what was known before it. */
+  /** Checks that the event is legal in the task's previous state, and updates that state. */
   private void check(Map<Long, Known> before, BooksEvent event) {
     switch (event) {
       case BooksEvent.Submitted e -> {
@@ -342,7 +343,7 @@ final class HomeNode {
     return new Known(incarnation, host, known.cancelled, known.ended, known.frozen);
   }
 
-  /** A host forgets what it held: the home must have recorded it. */
+  /** Checks that the home has recorded the outcome of a guest that its host discards. */
   void checkDropped(Guest guest) {
     Job job = books().job(guest.id().job());
     TaskState element = job == null ? null : job.element(0);

@@ -25,15 +25,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A host: the real {@link HostMachine}, with a model of its keeper, its disk, and a daemon that may
- * be frozen for as long as it takes nothing.
+ * Models a host: the production {@link HostMachine} with a simulated keeper and disk. A suspended
+ * daemon is modelled by not passing it any input.
  */
 final class HostNode {
   final NodeName name;
   HostMachine guests;
   final List<ModelWorkload> bodies = new ArrayList<>();
 
-  /** What runs on at machines that are cut off, and whose name this one has now. */
+  /** The workloads still running on partitioned machines whose node name this machine has taken. */
   final List<ModelWorkload> cutOff = new ArrayList<>();
 
   int machine = 1;
@@ -85,8 +85,8 @@ final class HostNode {
   }
 
   /**
-   * The keeper ends whose lease is over, and what it has begun to end is gone when time has passed
-   * once more; the daemon hears of it when it comes to it.
+   * Kills the workloads whose leases have expired. A slow kill completes on the next call. The exit
+   * events are queued for the daemon.
    */
   void timePasses(ModelEnvironment ground) {
     ClockReading now = ground.nowAt(name);
@@ -104,7 +104,7 @@ final class HostNode {
     }
   }
 
-  /** What was being killed is gone. */
+  /** Removes a dying workload and queues its exit event. */
   void isDead(ModelWorkload body, ClockReading now) {
     replace(body, null);
     inbox.add(ended(body, 9, now));
@@ -120,7 +120,7 @@ final class HostNode {
         true);
   }
 
-  /** The body ends by itself. */
+  /** Simulates a workload exiting on its own. */
   void exits(ModelWorkload body, int code, ClockReading now) {
     replace(body, null);
     inbox.add(
@@ -133,7 +133,7 @@ final class HostNode {
             true));
   }
 
-  /** The daemon is killed: the keeper ends everything, and a new session begins. */
+  /** Simulates a daemon crash: the keeper kills all workloads, and a new session starts. */
   void restart(ModelEnvironment ground) {
     bodies.clear();
     inbox.clear();
@@ -148,7 +148,7 @@ final class HostNode {
     begin(kept, new HostMachine.Carried(id().session() + 1, List.of()), ground);
   }
 
-  /** It is cut off with all that runs there, and a copy of it takes its name in the cluster. */
+  /** Partitions the machine with its workloads, and starts a clone under the same node name. */
   void giveWayToACopy(ModelEnvironment ground) {
     cutOff.addAll(bodies);
     machine++;
@@ -171,7 +171,10 @@ final class HostNode {
     return guests.isReadyToHandOver() && inbox.isEmpty();
   }
 
-  /** The next daemon takes over what runs; all else was ended, and nothing is waited for. */
+  /**
+   * Starts a new daemon session that adopts the running workloads. The host must be ready for
+   * handover.
+   */
   void handOver(ModelEnvironment ground) {
     HostMachine.Carried carried = guests.carried();
     List<Guest> kept = new ArrayList<>();
@@ -179,7 +182,7 @@ final class HostNode {
     begin(kept, carried, ground);
   }
 
-  /** The daemon takes an input; what bodies answer at once it takes as well. */
+  /** Handles an input, and then the immediate responses to its effects. */
   void take(HostInput first, ModelEnvironment ground) {
     List<HostInput> inputs = new ArrayList<>(List.of(first));
     ClockReading now = ground.nowAt(name);
@@ -204,7 +207,7 @@ final class HostNode {
               to,
               message instanceof Report report ? report.from("machine " + machine) : message);
       case HostEffect.StartBody e -> {
-        // A keeper starts nothing whose lease is over.
+        // The keeper does not start a workload whose lease has expired.
         if (e.deadlineBootMillis() > now.bootMillis()) {
           boolean beginsAgain = e.spec().move() != MoveMode.LIVE;
           bodies.add(
@@ -248,8 +251,7 @@ final class HostNode {
       case HostEffect.ReportSoon e -> {}
       case HostEffect.SignalBody e -> {}
       case HostEffect.RestBody e -> {}
-      // The offer goes without it: what is carried ahead changes nothing but the time that it
-      // takes.
+      // Pre-copy is not modelled, because it affects only the duration of a migration.
       case HostEffect.SaveBody e -> {}
       case HostEffect.MoveOver e -> {}
       case HostEffect.GuestsChanged() -> {}
@@ -274,7 +276,10 @@ final class HostNode {
         e.id(), e.incarnation(), image, OutputEnds.NONE, now.epochMillis());
   }
 
-  /** Null when it takes a while, or when nothing of it is there. */
+  /**
+   * Kills a workload and returns its exit event, or null if the kill is slow or there is no
+   * workload.
+   */
   private HostInput end(ModelWorkload body, int signal, ModelEnvironment ground, ClockReading now) {
     if (body == null) {
       return null;

@@ -2,7 +2,7 @@ package dev.mosey.sim.explore;
 
 import dev.mosey.protocol.id.ProcessId;
 
-/** The model's images: told apart by process, incarnation and attempt, all in the blob's name. */
+/** Encodes the job, attempt and migration number of a model image in its blob name. */
 final class ImageName {
   private ImageName() {}
 
@@ -22,7 +22,7 @@ final class ImageName {
     return number(blob, 64);
   }
 
-  /** The number that ends there: its last 8 digits, as {@link #of} was given an int. */
+  /** Parses the eight hex digits before the given position, which suffice for an int. */
   private static int number(String blob, int end) {
     int number = 0;
     for (int i = end - 8; i < end; i++) {

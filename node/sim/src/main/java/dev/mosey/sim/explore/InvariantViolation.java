@@ -1,6 +1,6 @@
 package dev.mosey.sim.explore;
 
-/** A promise was broken. */
+/** Thrown when the model violates a safety or liveness property. */
 final class InvariantViolation extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -4,7 +4,9 @@ import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.TaskState;
 import dev.mosey.policy.host.Guest;
 
-/** What must hold in every world. What must hold of every event is checked by {@link HomeNode}. */
+/**
+ * The invariants of every explored state. {@link HomeNode} checks the invariants of journal events.
+ */
 final class Invariants {
   private Invariants() {}
 
@@ -36,7 +38,7 @@ final class Invariants {
     }
   }
 
-  /** What runs is what the books say: exactly one side owns a process. */
+  /** Checks that a running workload matches the host and attempt in the job records. */
   private static void owns(Job job, HostNode host, ModelWorkload body, long since) {
     TaskState element = job.element(0);
     boolean owned =
@@ -59,7 +61,9 @@ final class Invariants {
     }
   }
 
-  /** No host has what the home has not given out; who runs has a body, and a lease for it. */
+  /**
+   * Checks that the host has only attempts that the home issued, and that frozen guests are paused.
+   */
   private static void guests(Job job, HostNode host) {
     TaskState element = job.element(0);
     int given =

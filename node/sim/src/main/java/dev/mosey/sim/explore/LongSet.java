@@ -1,11 +1,11 @@
 package dev.mosey.sim.explore;
 
-/** A set of longs by open addressing; 0 is never added. */
+/** An open-addressing hash set of longs. Zero marks an empty slot and cannot be stored. */
 final class LongSet {
   private long[] slots = new long[1 << 16];
   private int size;
 
-  /** True when it was not in the set. */
+  /** Adds a value and returns true if it was absent. */
   boolean add(long value) {
     if (2 * (size + 1) > slots.length) {
       grow();

@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** The part of {@link StateFingerprint} for what hosts say to each other. */
+/** Adds host-to-host migration messages to a {@link StateFingerprint}. */
 record MessageFingerprint(
     LongConsumer number, BiConsumer<ProcessId, Integer> incarnation, Consumer<Image> image) {
 

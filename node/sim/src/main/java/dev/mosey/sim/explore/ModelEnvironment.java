@@ -7,17 +7,16 @@ import dev.mosey.policy.lease.SafetyRules;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WireMessage;
 
-/** What the model's homes and hosts stand on: clocks, a network and each other's disks. */
+/** The clocks, network and image storage that modelled homes and hosts use. */
 interface ModelEnvironment {
   ClockReading nowAt(NodeName node);
 
-  /** Puts a message under way, which need not arrive, nor only once. */
+  /** Sends a message, which may be lost or duplicated. */
   void send(NodeName from, NodeName to, WireMessage message);
 
-  /** Whether this node can give out the image now. */
+  /** True if the node can currently serve the image. */
   boolean has(NodeName node, String blob);
 
-  /** The home of this name. */
   HomeNode home(NodeName name);
 
   GuestsSettings settings();
@@ -26,9 +25,9 @@ interface ModelEnvironment {
 
   SafetyRules rules();
 
-  /** Slots of each host. */
+  /** Returns the number of slots per host. */
   int slots();
 
-  /** How long it may take until what was killed is gone; 0 = it is gone at once. */
+  /** Returns the maximum time that a kill takes, or 0 if kills are immediate. */
   long killMillis();
 }

@@ -3,12 +3,11 @@ package dev.mosey.sim.explore;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * A body as its keeper has it.
+ * A workload as seen by the modelled keeper.
  *
- * @param deadline when the keeper ends it, on its host's clock
- * @param beginsAgain whether it would begin again where it moves to
- * @param paused whether it stands still
- * @param dying whether it is being killed, which takes a while
+ * @param deadline the lease expiry on the host's clock, at which the keeper kills the workload
+ * @param beginsAgain true if the task restarts from the beginning when it migrates
+ * @param dying true while a kill is in progress
  */
 record ModelWorkload(
     ProcessId id,
@@ -18,8 +17,8 @@ record ModelWorkload(
     boolean paused,
     boolean dying) {
   /**
-   * Whether no other incarnation may be there. What stands still and was packed does nothing any
-   * more; but one that would begin again still has its locks, ports and files.
+   * True if no other attempt may run concurrently. A paused, checkpointed workload has no further
+   * effects, but a paused one that migrates by restarting still holds its locks, ports and files.
    */
   boolean counts() {
     return !paused || beginsAgain;

@@ -4,90 +4,91 @@ import dev.mosey.policy.lease.SafetyRules;
 import java.util.function.Consumer;
 
 /**
- * What the adversary may do, and how far. Losing messages is always allowed and unbounded: what is
- * in flight need never arrive, and the oldest is lost when there are too many.
+ * The bounds of an exploration: how often each kind of event may occur. Message loss is always
+ * allowed, because a message in flight need never be delivered and the oldest is dropped when there
+ * are too many.
  */
 public final class Profile implements Cloneable {
-  /** For the output. */
+  /** The name printed in results. */
   String name;
 
-  /** 1 or 2; the first is checkpointed live, the second begins again when it moves. */
+  /** The number of tasks, 1 or 2. The first migrates live, and the second by restarting. */
   int processes = 1;
 
-  /** Of each host; with fewer than processes one may be accepted ahead of room. */
+  /** The slots per host. With fewer slots than tasks, a host may prefetch one task. */
   int slots = 1;
 
-  /** Whether the home shares the first host's node, whose guests then need no lease. */
+  /** True if the home runs on the first host's node, whose tasks then need no lease. */
   boolean homeIsHost;
 
-  /** Length of a lease in steps of time, 1 or more. */
+  /** The lease duration in time steps, at least 1. */
   int leaseSteps = 1;
 
-  /** How often the scheduler gives a process to a host, in all. */
+  /** The maximum number of times that a task is assigned to a host. */
   int placings;
 
-  /** Attempts to move, in all. */
+  /** The maximum number of migrations started. */
   int moves;
 
-  /** How often the home is restarted, straight before or after any sync. */
+  /** The maximum number of home crashes, each just before or after any sync. */
   int homeCrashes;
 
-  /** How often a host is restarted. */
+  /** The maximum number of host crashes. */
   int hostCrashes;
 
-  /** How often a host's daemon hands its bodies to the next one. */
+  /** The maximum number of graceful daemon restarts that hand over workloads. */
   int handOvers;
 
-  /** How often a message arrives again. */
+  /** The maximum number of duplicate message deliveries. */
   int repeats;
 
-  /** How many processes are cancelled. */
+  /** The maximum number of cancelled tasks. */
   int cancels;
 
-  /** How many bodies end by themselves. */
+  /** The maximum number of workloads that exit on their own. */
   int ends;
 
-  /** How many of those with an error. */
+  /** The maximum number of those exits with a nonzero status. */
   int fails;
 
-  /** How often a process is frozen, by hand or by its host; each may be let go on. */
+  /** The maximum number of freezes by a user or a host. Each frozen task may be resumed. */
   int freezes;
 
-  /** How many checkpoints are damaged on the home's disk. */
+  /** The maximum number of checkpoints corrupted on the home's disk. */
   int rots;
 
-  /** How often the home's disk takes nothing for a while; it may die meanwhile. */
+  /** The maximum number of stalls of the home's disk. The home may crash during a stall. */
   int stalls;
 
   /**
-   * What is killed may be there for up to a step of time more; then the first process begins again
-   * when it moves as well, so that nobody may meet it.
+   * If true, a killed workload may survive for up to one time step. The first task then also
+   * migrates by restarting, so that its attempts must never overlap.
    */
   boolean slowKills;
 
-  /** How often time advances; leases in force at the end stay so. */
+  /** The number of time steps. Leases still valid after the last step never expire. */
   int timeSteps;
 
-  /** Messages of the same kind that may be under way between two nodes at once. */
+  /** The maximum number of messages of one type in flight between two nodes. */
   int inFlight = 1;
 
-  /** Which are in force. */
+  /** The enabled safety rules. */
   SafetyRules rules = SafetyRules.SAFE;
 
-  /** Where it gives up. */
+  /** The number of states after which the exploration stops. */
   int statesMax;
 
-  /** From every so-manieth state a fair schedule is tried; 0 = never. */
+  /** Liveness is checked from every Nth state; 0 disables the check. */
   int livenessEvery = 100;
 
   private Profile() {}
 
-  /** One in which nothing happens, but for this. */
+  /** Creates a profile that allows only the events that the callback enables. */
   static Profile of(String name, Consumer<Profile> events) {
     return new Profile().with(name, events);
   }
 
-  /** The same, but for this. */
+  /** Returns a renamed copy with the given changes. */
   Profile with(String newName, Consumer<Profile> change) {
     try {
       Profile copy = (Profile) clone();
@@ -99,7 +100,7 @@ public final class Profile implements Cloneable {
     }
   }
 
-  /** The same under other rules. */
+  /** Returns a copy with different safety rules. */
   public Profile under(SafetyRules other) {
     return with(name, copy -> copy.rules = other);
   }

@@ -4,25 +4,25 @@ import java.util.List;
 
 /** The profiles that the build explores, and larger ones for a long run. */
 public final class Profiles {
-  /** Every interleaving of two processes and two moves, nothing failing but messages. */
+  /** Every interleaving of two tasks and two migrations, with message faults only. */
   public static final Profile MOVES = quiet("two-moves", 2, 2, 2, 200_000);
 
-  /** One process that moves while its lease may lapse at any moment. */
+  /** One task migrates while its lease may expire at any point. */
   public static final Profile LAPSE = timed("lapse", 1, 1, 0, 0, 0, 100_000);
 
   /** The home is restarted at any moment, before and after any sync. */
   public static final Profile HOME_RESTART = timed("home-restart", 1, 1, 1, 0, 0, 300_000);
 
-  /** The home is restarted while its process is given out a second time. */
+  /** The home restarts while its task is placed a second time. */
   public static final Profile HOME_RESTART_AGAIN = timed("home-again", 2, 0, 1, 0, 0, 150_000);
 
   /** A host is restarted at any moment. */
   public static final Profile HOST_RESTART = timed("host-restart", 1, 1, 0, 1, 0, 300_000);
 
-  /** A host's daemon is restarted on purpose, and hands its bodies over, at any moment. */
+  /** A host's daemon restarts gracefully and hands over its workloads at any point. */
   public static final Profile HAND_OVER = timed("hand-over", 1, 1, 0, 0, 1, 300_000);
 
-  /** The home's own node hands over: the books are opened anew as well. */
+  /** The home's own node hands over, which also reopens the job records. */
   public static final Profile HAND_OVER_AT_HOME =
       Profile.of(
           "hand-over-at-home",
@@ -36,7 +36,7 @@ public final class Profiles {
             p.statesMax = 300_000;
           });
 
-  /** The home is on the first host's node: guests without a lease. */
+  /** The home runs on the first host's node, whose tasks have no lease. */
   public static final Profile ONE_NODE =
       Profile.of(
           "one-node",
@@ -48,7 +48,7 @@ public final class Profiles {
             p.statesMax = 100_000;
           });
 
-  /** A checkpoint at home is damaged at any moment, before it is needed or as it is read. */
+  /** A checkpoint on the home is corrupted at any point, before or while it is read. */
   public static final Profile ROT =
       Profile.of(
           "rot",
@@ -68,7 +68,7 @@ public final class Profiles {
   public static final Profile STALL =
       timed("stall", 2, 0, 0, 0, 0, 300_000).with("stall", p -> p.stalls = 1);
 
-  /** The same while the home dies, its last write done or not. */
+  /** The home crashes during a disk stall, with or without completing its last write. */
   public static final Profile STALL_CRASH =
       Profile.of(
           "stall-crash",
@@ -82,7 +82,7 @@ public final class Profiles {
             p.statesMax = 300_000;
           });
 
-  /** Frozen and let go on at any moment, while it moves, is cancelled or ends. */
+  /** A task is frozen and thawed at any point while it migrates, is cancelled or exits. */
   public static final Profile FREEZE =
       Profile.of(
           "freeze",
@@ -95,7 +95,7 @@ public final class Profiles {
             p.statesMax = 200_000;
           });
 
-  /** The same while its lease may lapse, and a host or the home is restarted. */
+  /** A task is frozen while its lease may expire and a host or the home restarts. */
   public static final Profile FREEZE_CRASH =
       Profile.of(
           "freeze-crash",
@@ -108,7 +108,7 @@ public final class Profiles {
             p.statesMax = 100_000;
           });
 
-  /** One that can't be packed stands still in its place, and is handed over so. */
+  /** A task that cannot be checkpointed is paused in place and handed over in that state. */
   public static final Profile FREEZE_IN_PLACE =
       Profile.of(
           "freeze-in-place",
@@ -124,7 +124,7 @@ public final class Profiles {
             p.statesMax = 100_000;
           });
 
-  /** Cancelled, ended, failed and repeated at any moment. */
+  /** Cancellations, exits, failures and duplicate messages at any point. */
   public static final Profile USERS =
       Profile.of(
           "users",
@@ -139,7 +139,7 @@ public final class Profiles {
             p.statesMax = 200_000;
           });
 
-  /** Two processes for the one slot of each host: the second is accepted ahead of room. */
+  /** Two tasks and one slot per host, so that the second task is prefetched. */
   public static final Profile AHEAD =
       Profile.of(
           "ahead",
@@ -151,7 +151,7 @@ public final class Profiles {
             p.statesMax = 150_000;
           });
 
-  /** It takes a while to kill: what was moved, or let its lease lapse, is there for longer. */
+  /** Kills take time, so a workload lingers after a migration or lease expiry. */
   public static final Profile SLOW_KILLS =
       Profile.of(
           "slow-kills",
@@ -164,7 +164,7 @@ public final class Profiles {
             p.statesMax = 150_000;
           });
 
-  /** The same while a host or the home is restarted, and a daemon hands its bodies over. */
+  /** Slow kills combined with host crashes, home crashes and a handover. */
   public static final Profile SLOW_KILLS_CRASH =
       Profile.of(
           "slow-kills-crash",
@@ -181,7 +181,7 @@ public final class Profiles {
             p.statesMax = 150_000;
           });
 
-  /** Where one broken rule is enough for a fault: what the build shows to be found. */
+  /** Disabling a single safety rule causes a violation here, which tests the explorer itself. */
   public static final Profile BREAKABLE =
       Profile.of(
           "breakable",
@@ -195,7 +195,7 @@ public final class Profiles {
             p.livenessEvery = 0;
           });
 
-  /** All of it at once: too many worlds to visit, for random histories. */
+  /** Many kinds of events combined. Too large to exhaust, so it is used for random walks. */
   public static final Profile ALL =
       Profile.of(
           "all",
@@ -219,20 +219,20 @@ public final class Profiles {
             p.livenessEvery = 0;
           });
 
-  /** The same with the home on the first host's node. */
+  /** Like {@link #ALL}, with the home on the first host's node. */
   public static final Profile ALL_ONE_NODE = ALL.with("all-one-node", p -> p.homeIsHost = true);
 
-  /** The same with one slot on each host. */
+  /** Like {@link #ALL}, with one slot per host. */
   public static final Profile ALL_AHEAD = ALL.with("all-ahead", p -> p.slots = 1);
 
-  /** The same while it takes a while to kill. */
+  /** Like {@link #ALL}, with slow kills. */
   public static final Profile ALL_SLOWLY = ALL.with("all-slowly", p -> p.slowKills = true);
 
-  /** The same with the home on the first host's node. */
+  /** Like {@link #ALL_ONE_NODE}, with slow kills. */
   public static final Profile ALL_SLOWLY_ONE_NODE =
       ALL_ONE_NODE.with("all-slowly-one-node", p -> p.slowKills = true);
 
-  /** For hours. */
+  /** Profiles that take hours to explore. */
   public static final List<Profile> LARGE =
       List.of(
           quiet("two-moves+", 2, 3, 3, 5_000_000),

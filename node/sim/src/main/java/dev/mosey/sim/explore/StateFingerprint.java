@@ -22,9 +22,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The fingerprint of a world: what decides how it can go on, and nothing else. Times count from now
- * and only as far as they matter; incarnations count from the present one of their process; numbers
- * of reports and orders count by their order. So worlds that differ in history only are one.
+ * Hashes only those parts of a state that affect its future, so that states that differ only in
+ * history are merged. Times are relative to now and clamped, attempt numbers are relative to the
+ * task's current attempt, and sequence numbers of reports and orders are replaced by their rank.
  */
 final class StateFingerprint {
   private final ExploredState world;
@@ -81,7 +81,7 @@ final class StateFingerprint {
     return z ^ (z >>> 31);
   }
 
-  /** The numbers of a host's reports that somebody may still compare, in order. */
+  /** Returns the sorted sequence numbers of the host's reports that may still be compared. */
   private long[] reportNumbers(HostNode host) {
     HostLink link = world.home.machine.links().host(host.name);
     long[] numbers = new long[world.net.size() + 1];
@@ -112,7 +112,7 @@ final class StateFingerprint {
     add(sent == null ? 1 : recent(sent - world.nowAt(host.name).bootMillis()));
   }
 
-  /** A moment in the past, as far back as a lease reaches. */
+  /** Clamps an offset into the past to the range in which a lease can still matter. */
   private long recent(long difference) {
     return Math.max(difference, -(world.profile.leaseSteps + 1) * ExploredState.HOME_STEP);
   }
@@ -148,7 +148,7 @@ final class StateFingerprint {
     }
   }
 
-  /** What has been decided but not written: its events, and the orders that wait for it. */
+  /** Hashes the pending write: its events, and the orders that will be sent once it completes. */
   private void unwritten() {
     add(world.home.isStalled() ? 1 : 0);
     BatchResult turn = world.home.unwritten();
@@ -267,7 +267,10 @@ final class StateFingerprint {
     }
   }
 
-  /** Messages in any order: only between two nodes and of one kind the older is lost first. */
+  /**
+   * Hashes the messages as an unordered set. Order affects only which message of a type is lost
+   * first.
+   */
   private void net() {
     long sum = 0;
     for (InFlightMessage each : world.net) {
@@ -308,7 +311,9 @@ final class StateFingerprint {
     }
   }
 
-  /** Orders count by their place among those that the host has obeyed and may still obey. */
+  /**
+   * Hashes the rank of the orders among those in flight, and whether the host would accept them.
+   */
   private void orderNumber(Orders orders, HostNode to) {
     int place = 0;
     for (InFlightMessage each : world.net) {

@@ -14,7 +14,7 @@ import dev.mosey.protocol.wire.WireMessage;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Messages in few words, for traces. A process is written with its incarnation: {@code h.1/2}. */
+/** Formats messages for traces. A task is written with its attempt number, as in {@code h.1/2}. */
 final class TraceText {
   private TraceText() {}
 

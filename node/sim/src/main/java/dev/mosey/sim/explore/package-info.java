@@ -1,6 +1,5 @@
 /**
- * Runs the very classes of a home and its hosts through every interleaving of messages lost,
- * repeated and reordered, crashes, restarts, cancels, ends and time passing, and checks what is
- * promised.
+ * Model-checks the production home and host state machines under every interleaving of lost,
+ * duplicated and reordered messages, crashes, restarts, cancellations, exits and clock ticks.
  */
 package dev.mosey.sim.explore;

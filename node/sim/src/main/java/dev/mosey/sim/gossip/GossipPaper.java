@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The age tables of Amar, Barak, Drezner and Okun (2009), measured again. */
+/** Reproduces the information age tables of Amar, Barak, Drezner and Okun (2009). */
 public final class GossipPaper {
   private static final List<Integer> NODES = List.of(32, 64, 256, 1_024);
   private static final List<Integer> WINDOWS = List.of(8, 16, 32, 64);
 
   private GossipPaper() {}
 
-  /** All lines: every window below the number of nodes. */
+  /** Measures each cluster size with every window size smaller than the cluster. */
   public static List<GossipTrial.Line> lines(int steps, long seed) {
     List<int[]> cases = new ArrayList<>();
     for (int nodes : NODES) {
@@ -28,7 +28,7 @@ public final class GossipPaper {
         .toList();
   }
 
-  /** As a table. */
+  /** Tabulates the measured ages against the formulas. */
   public static TextTable table(List<GossipTrial.Line> lines) {
     TextTable table =
         new TextTable(

@@ -13,9 +13,8 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * Many nodes that do nothing but gossip, by the classes of the live node. Each takes its step at a
- * moment of its own within each step's time, as nodes that start at any moment do; a message
- * arrives at once, since the formulas count no latency.
+ * Simulates nodes that only gossip, using the production classes. Each node sends at its own random
+ * phase within a step. Messages arrive instantly, because the formulas ignore latency.
  */
 public final class GossipTrial {
   private static final long STEP_MILLIS = 1_000;
@@ -32,34 +31,34 @@ public final class GossipTrial {
   private long step;
 
   /**
-   * Ages in steps.
+   * The ages of load reports, in gossip steps.
    *
-   * @param average of everything that a node knows, its own report counting as 0 steps old
-   * @param maximal the oldest that a node knows, averaged over the nodes
+   * @param average the mean age of a node's reports, counting its own as 0
+   * @param maximal the age of a node's oldest report, averaged over the nodes
    */
   public record Ages(double average, double maximal) {}
 
   /**
-   * One line of the table.
+   * The result for one cluster size and window size.
    *
-   * @param nodes N
-   * @param window W
-   * @param measured in virtual time
-   * @param promised by the formulas
-   * @param steps over which it was measured
+   * @param nodes the cluster size N
+   * @param window the window size W
+   * @param measured the simulated ages
+   * @param promised the ages that the formulas predict
+   * @param steps the number of steps measured
    */
   public record Line(int nodes, int window, Ages measured, Ages promised, int steps) {
-    /** How far the measured average is off, as a part of the promised one. */
+    /** Returns the relative deviation of the measured average from the prediction. */
     public double averageOff() {
       return measured.average() / promised.average() - 1;
     }
 
-    /** How far the measured maximum is off the formula as published, as a part of that. */
+    /** Returns the relative deviation of the measured maximum from the published formula. */
     public double maximalOffPublished() {
       return measured.maximal() / GossipFormulas.maximalAgePublished(window, nodes) - 1;
     }
 
-    /** How far the measured maximum is off, as a part of the promised one. */
+    /** Returns the relative deviation of the measured maximum from the prediction. */
     public double maximalOff() {
       return measured.maximal() / promised.maximal() - 1;
     }
@@ -89,12 +88,11 @@ public final class GossipTrial {
   }
 
   /**
-   * Runs until the ages are steady, then measures.
+   * Warms up for 20 steps plus 1.5 times the predicted maximum age, then measures.
    *
-   * @param nodes N, 2 or more
-   * @param window W, 1 or more
-   * @param steps how many are measured, 1 or more; 1.5 times the promised maximal age comes before
-   *     them, and 20 steps
+   * @param nodes the cluster size N, at least 2
+   * @param window the window size W, at least 1
+   * @param steps the number of steps to measure, at least 1
    */
   public static Line measure(int nodes, int window, int steps, long seed) {
     Ages promised =

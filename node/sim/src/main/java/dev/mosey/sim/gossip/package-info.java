@@ -1,2 +1,2 @@
-/** Gossip alone under virtual time: measured ages beside those that the formulas promise. */
+/** Simulates gossip in virtual time and compares the measured report ages with the formulas. */
 package dev.mosey.sim.gossip;

@@ -11,7 +11,7 @@ import com.sun.source.util.TreeScanner;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Puts braces round what an {@code if}, an {@code else} or a loop has without. */
+/** Adds missing braces around the bodies of {@code if}, {@code else} and loop statements. */
 final class BraceInserter extends TreeScanner<Void, Void> {
   private final CompilationUnitTree unit;
   private final SourcePositions positions;

@@ -40,7 +40,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** The checks of one Java file. */
+/** Checks one Java file for formatting, method length, Javadoc, layering and forbidden calls. */
 final class JavaRules extends TreePathScanner<Void, Boolean> {
   private static final int METHOD_LINES_MAX = 70;
   private static final int COLUMNS_MAX = 100;
@@ -90,7 +90,10 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     this.test = file.contains("src/test/");
   }
 
-  /** Returns the text, formatted in its file as well if {@code apply}. */
+  /**
+   * Checks the source and returns its text. If {@code apply} is set, formats the file in place
+   * first and returns the formatted text.
+   */
   String check(String given, boolean apply) throws IOException {
     text = given;
     if (!parse()) {
@@ -172,7 +175,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     }
   }
 
-  /** The name as written, if it is only names and dots. */
+  /** Returns the dotted name of an identifier or member selection, or "" for any other tree. */
   private static String dotted(Tree tree) {
     if (tree instanceof IdentifierTree name) {
       return name.getName().toString();
@@ -234,7 +237,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     }
   }
 
-  /** {@code open}: whether everything round this type is visible outside its package. */
+  /** {@code open} is true if all enclosing types are visible outside their package. */
   @Override
   public Void visitClass(ClassTree tree, Boolean open) {
     Tree parent = getCurrentPath().getParentPath().getLeaf();
@@ -262,7 +265,10 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     }
   }
 
-  /** The former constructor of a released record must stay, and takes two lines per component. */
+  /**
+   * Delegating constructors are exempt from the length limit: a released record must keep its old
+   * constructor, which takes two lines per component.
+   */
   private static boolean onlyDelegates(MethodTree tree) {
     return tree.getBody() != null
         && tree.getBody().getStatements().size() == 1
@@ -294,7 +300,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
     return super.visitMethod(tree, open);
   }
 
-  /** Its contract is its record's, which has Javadoc. */
+  /** A compact constructor needs no Javadoc, because the record's Javadoc states its contract. */
   private boolean isCompactConstructor(MethodTree tree, ClassTree owner) {
     if (owner.getKind() != Tree.Kind.RECORD || tree.getReturnType() != null) {
       return false;
@@ -400,7 +406,7 @@ final class JavaRules extends TreePathScanner<Void, Boolean> {
   }
 }
 
-/** A module, what it may see of others, and whether its code is pure: no clock and no chance. */
+/** A module, the packages that it may use, and whether it is pure (no clock or randomness). */
 enum Layer {
   PROTOCOL(
       "protocol/",
@@ -449,12 +455,12 @@ enum Layer {
         .orElseThrow();
   }
 
-  /** Whether strangers call it, so that its public methods need Javadoc as all public types do. */
+  /** True if other modules use this one as an API, so that its public methods need Javadoc. */
   boolean documentsMethods() {
     return this == PROTOCOL || this == POLICY;
   }
 
-  /** Why this layer may not name that class, or null if it may. */
+  /** Returns an error message if this layer must not refer to the class, or null if it may. */
   String problemWith(String name) {
     if (!ROOTS.matcher(name).matches()) {
       return null;

@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Whether the links of a document lead to files, and headings in them, that are there. */
+/** Checks that the links in a Markdown document point to existing files and headings. */
 final class LinkChecker {
   private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)#]*)#?([^)]*)\\)");
 
   private LinkChecker() {}
 
-  /** Adds what leads to nothing; links to other sites are left out. */
+  /** Adds a finding for each broken link. External links are not checked. */
   static void check(Path root, String file, List<Tidy.Finding> found) throws IOException {
     int number = 0;
     for (String line : prose(root.resolve(file))) {
@@ -32,7 +32,7 @@ final class LinkChecker {
     }
   }
 
-  /** Its lines; those of code are empty. */
+  /** Returns the lines of the file, with the lines of fenced code blocks blanked. */
   private static List<String> prose(Path file) throws IOException {
     List<String> lines = new ArrayList<>();
     boolean code = false;
@@ -44,7 +44,7 @@ final class LinkChecker {
     return lines;
   }
 
-  /** By the names that GitHub gives to headings. */
+  /** True if the file has a heading with the given GitHub-style anchor. */
   private static boolean hasHeading(Path file, String name) throws IOException {
     return prose(file).stream()
         .filter(line -> line.startsWith("#"))

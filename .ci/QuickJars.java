@@ -46,20 +46,21 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Rewrites the jars of a directory so that a JVM starts quicker with them. They do the same; what
- * changes is what the JDK's ahead-of-time cache would leave out, or what only people read:
+ * Rewrites the jars in a directory to shorten JVM startup. The rewrite changes only constructs that
+ * the JDK's ahead-of-time cache would skip, and data that is not needed at run time:
  *
  * <ul>
- *   <li>lambdas that can be serialized, as every one of Scala's, no longer can be: a start makes
- *       over a thousand of them, each of which is a class;
- *   <li>classes of Java 5 become such of Java 8;
- *   <li>what only Scala's compiler and debuggers read of classes goes: it would be in memory;
- *   <li>the comments in libraries' {@code reference.conf} go, and what their manifests say beside
- *       how they are to be read: Pekko reads them all;
- *   <li>so do signatures, which no longer fit, and keep a whole jar out of the cache.
+ *   <li>Serializable lambdas, which include all of Scala's, become plain lambdas. Startup creates
+ *       over a thousand of them, each with its own class.
+ *   <li>Java 5 class files are upgraded to Java 8.
+ *   <li>Metadata for the Scala compiler and debuggers is removed to save memory.
+ *   <li>Comments in the libraries' {@code reference.conf} and nonessential manifest attributes are
+ *       removed, because Pekko parses all of these files.
+ *   <li>Jar signatures are removed. They are no longer valid, and exclude the whole jar from the
+ *       cache.
  * </ul>
  *
- * <p>{@code java .ci/QuickJars.java DIRECTORY}
+ * <p>Usage: {@code java .ci/QuickJars.java DIRECTORY}
  */
 public final class QuickJars {
   private static final int JAVA_6 = 50;
@@ -70,7 +71,7 @@ public final class QuickJars {
   private static final byte[] SIGNED = "Lscala/reflect/Scala".getBytes(StandardCharsets.US_ASCII);
   private static final Pattern SCALA = Pattern.compile("Lscala/reflect/Scala(Long)?Signature;");
 
-  /** Their licences ask for it. */
+  /** The libraries' licences require a notice in modified jars. */
   private static final String NOTICE = "META-INF/CHANGED-FOR-MOSEY";
 
   private static final String NOTICED =
@@ -82,7 +83,7 @@ public final class QuickJars {
 
   private static final Pattern SIGNATURE = Pattern.compile("META-INF/[^/]+\\.(SF|RSA|DSA|EC)");
 
-  /** Of a manifest: how the jar is to be read, and what our own programs say of themselves. */
+  /** Manifest attributes that affect class loading or supply the version that Mosey reports. */
   private static final List<Attributes.Name> KEPT =
       List.of(Attributes.Name.MULTI_RELEASE, Attributes.Name.IMPLEMENTATION_VERSION);
 
@@ -109,7 +110,7 @@ public final class QuickJars {
                     .cached(ConcurrentHashMap::new)));
   }
 
-  /** Rewrites what {@code args[0]} has. */
+  /** Rewrites all jars in the directory {@code args[0]}. */
   public static void main(String[] args) throws IOException {
     List<Path> jars = new ArrayList<>();
     try (DirectoryStream<Path> found = Files.newDirectoryStream(Path.of(args[0]), "*.jar")) {
@@ -128,7 +129,10 @@ public final class QuickJars {
     }
   }
 
-  /** Beside it, until all are done: the others read its classes meanwhile. */
+  /**
+   * Returns the temporary path of the rewritten jar. The original stays in place until all jars are
+   * done, because rewriting the other jars reads its classes.
+   */
   private static Path rewrittenOf(Path jar) {
     return jar.resolveSibling(jar.getFileName() + ".new");
   }
@@ -166,7 +170,7 @@ public final class QuickJars {
   private byte[] rewritten(String name, byte[] bytes) throws IOException {
     if (name.equals("reference.conf")) {
       String text = new String(bytes, StandardCharsets.UTF_8);
-      // Mosey's own has what setpe writes beside a setting.
+      // Keep the comments in Mosey's own file: setpe writes them next to the settings.
       boolean isPlain = !text.contains("\"\"\"") && !text.contains("\nmosd {");
       return isPlain
           ? COMMENT.matcher(text).replaceAll("").getBytes(StandardCharsets.UTF_8)
@@ -206,11 +210,14 @@ public final class QuickJars {
       ClassModel read = classes.parse(bytes);
       return classes.transformClass(read, isOld(bytes) ? plain.andThen(newer) : plain);
     } catch (IllegalArgumentException notUnderstood) {
-      return bytes; // it works as it is, and starts as before
+      return bytes; // The unmodified class still works; it only loads more slowly.
     }
   }
 
-  /** What only Scala's compiler reads; as a text of the class it would be in memory. */
+  /**
+   * Drops Scala signature annotations, which use memory although only the Scala compiler reads
+   * them.
+   */
   private static void withoutSignature(ClassBuilder to, ClassElement element) {
     if (element instanceof RuntimeVisibleAnnotationsAttribute all) {
       List<Annotation> kept =
@@ -237,7 +244,10 @@ public final class QuickJars {
     }
   }
 
-  /** Scala also gives each a second method of the exact types, which only reflection would find. */
+  /**
+   * True if the lambda is serializable and needs no other feature of {@code altMetafactory}.
+   * Ignores the bridge method with exact types that Scala adds, which only reflection could find.
+   */
   private static boolean isOnlySerializable(List<ConstantDesc> arguments) {
     int flags = (Integer) arguments.get(3);
     return flags == LambdaMetafactory.FLAG_SERIALIZABLE

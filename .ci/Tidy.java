@@ -19,20 +19,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Keeps the sources tidy: formatting, sizes, Javadoc, the one-way layering, the calls that pure
- * code must not make, and the links of the documents. It only parses, so it is done before the
- * compiler starts. What it checks is listed in CONTRIBUTING.md.
+ * Lints the sources: formatting, size limits, Javadoc, module layering, calls that are forbidden in
+ * pure code, and links in documents. Tidy only parses, so it can run before the compiler.
+ * CONTRIBUTING.md lists the checks.
  *
  * <p>{@code java -cp google-java-format-all-deps.jar .ci/Tidy.java [--apply] [ROOT]} prints every
- * finding as {@code file:line: message} and exits with 1 if there is one, with 2 on wrong usage.
- * {@code --apply} formats first.
+ * finding as {@code file:line: message}. The exit code is 1 if there are findings and 2 for a usage
+ * error. {@code --apply} formats the sources first.
  */
 public final class Tidy {
   private static final int TEXT_BYTES_MAX = 2_000_000;
   private static final Pattern SOURCE_SUFFIX =
       Pattern.compile(".*\\.(java|c|h|sh|py|xml|conf|ya?ml|service|properties)|.*/[^.]+");
 
-  // Spelt in pieces, so that this file does not find itself.
+  // The literals are split so that this file does not match its own patterns.
   private static final Pattern UNFINISHED =
       Pattern.compile("\\b(TO" + "DO|FIX" + "ME|X" + "XX)\\b");
   private static final Pattern MACHINE_PATH =
@@ -72,8 +72,8 @@ public final class Tidy {
   }
 
   /**
-   * Checks, or with {@code --apply} formats and then checks, the sources below ROOT (default:
-   * here).
+   * Checks the sources below ROOT (default: the working directory), after formatting them if {@code
+   * --apply} is given.
    *
    * @param arguments {@code [--apply] [ROOT]}
    */
@@ -116,7 +116,7 @@ public final class Tidy {
     }
     String rules = hash(own.toString());
     files.parallelStream().forEach(file -> check(file, rules, passedBefore));
-    // Each time: a link may break without a change of its own file.
+    // Link checks are not cached, because a change to another file can break a link.
     List<Finding> broken = new ArrayList<>();
     for (String file : files) {
       if (file.endsWith(".md")) {
@@ -138,7 +138,10 @@ public final class Tidy {
     return sorted.isEmpty() ? 0 : 1;
   }
 
-  /** What git tracks or would track; outside a git work tree everything but build output. */
+  /**
+   * Lists the files that git tracks or would track. Outside a git work tree, lists all files except
+   * build output.
+   */
   private List<String> listFiles() throws IOException {
     ProcessBuilder git =
         new ProcessBuilder(
@@ -159,7 +162,7 @@ public final class Tidy {
         return Stream.of(names.split("\0")).filter(this::isFile).distinct().toList();
       }
     } catch (IOException absent) {
-      // No git here: walk instead.
+      // Git is not installed; walk the directory tree instead.
     } catch (InterruptedException interrupted) {
       throw new IOException("interrupted while git listed the files", interrupted);
     }
@@ -224,7 +227,7 @@ public final class Tidy {
 
   private void checkText(String file, String text, List<Finding> found) {
     boolean source = SOURCE_SUFFIX.matcher("/" + file).matches();
-    // A build directory such as / or /tmp/x may rightly be named; one two levels down may not.
+    // Flag references to the checkout directory, unless its path is as generic as / or /tmp/x.
     String here = root.getNameCount() >= 2 && !root.startsWith("/tmp") ? root + "/" : null;
     int number = 0;
     for (String line : (Iterable<String>) text.lines()::iterator) {

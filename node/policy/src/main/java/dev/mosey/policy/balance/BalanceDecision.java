@@ -7,28 +7,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one round decided about the processes of this node.
+ * The result of one balancing round for the tasks on this node.
  *
- * @param departures to be begun now, in this order
- * @param stays why each of the others stays
+ * @param departures the migrations to start now, in order
+ * @param stays the reason why each remaining task does not migrate
  */
 public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> stays) {
-  /** Copies. */
+  /** Makes immutable copies of the collections. */
   public BalanceDecision {
     departures = List.copyOf(departures);
     stays = Map.copyOf(stays);
   }
 
   /**
-   * One process leaves.
+   * A decision to migrate one task.
    *
-   * @param id which
-   * @param target for where
-   * @param request what it takes with it
-   * @param reason word of the move ledger: {@code balance}, {@code memory}, {@code drain}, ...
-   * @param gainSeconds predicted gain over its remaining time
-   * @param costSeconds predicted cost of the move
-   * @param figures what decided, by name
+   * @param request the task's requested resources
+   * @param reason the reason for the move ledger, such as {@code balance}, {@code memory} or {@code
+   *     drain}
+   * @param gainSeconds the predicted reduction of the task's remaining run time
+   * @param costSeconds the predicted cost of the migration
+   * @param figures the values on which the decision was based, by name
    */
   public record Departure(
       ProcessId id,
@@ -38,41 +37,40 @@ public record BalanceDecision(List<Departure> departures, Map<ProcessId, Stay> s
       double gainSeconds,
       double costSeconds,
       Map<String, Double> figures) {
-    /** The reason of those that leave because they are better off elsewhere. */
+    /** The reason for a migration that is expected to speed up the task. */
     public static final String BALANCE = "balance";
 
-    /** The reason of those that leave because memory is short. */
+    /** The reason for a migration that relieves a memory shortage. */
     public static final String MEMORY = "memory";
 
     /** The reason of a task that returns to its home because it mostly waits for files. */
     public static final String FILES = "files";
 
-    /** Whether the balancer gives this reason: nobody has asked for the move. */
+    /** True if the reason denotes an automatic migration rather than a requested one. */
     public static boolean isBalancers(String reason) {
       return BALANCE.equals(reason) || MEMORY.equals(reason) || FILES.equals(reason);
     }
   }
 
   /**
-   * One process stays.
+   * A decision not to migrate a task.
    *
-   * @param reason why
-   * @param best the node that came nearest, or null
-   * @param figures what decided, by name
-   * @param text replaces the general sentence of the reason with a more specific one; or null
+   * @param best the target that came closest to qualifying, or null
+   * @param figures the values on which the decision was based, by name
+   * @param text a specific message that replaces the reason's default message, or null
    */
   public record Stay(StayReason reason, NodeName best, Map<String, Double> figures, String text) {
-    /** Of which the reason says all. */
+    /** Creates a decision that uses the reason's default message. */
     public Stay(StayReason reason, NodeName best, Map<String, Double> figures) {
       this(reason, best, figures, null);
     }
 
-    /** The reason as a sentence. */
+    /** Returns the explanation shown to users. */
     public String sentence() {
       return text == null ? reason.sentence() : text;
     }
 
-    /** Without figures. */
+    /** Creates a decision with only a reason. */
     public static Stay because(StayReason reason) {
       return new Stay(reason, null, Map.of());
     }

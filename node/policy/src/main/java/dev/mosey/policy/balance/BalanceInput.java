@@ -5,15 +5,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * All that a round of balancing may look at.
+ * The input of one balancing round.
  *
- * @param self this node with the load it uses about itself; what is leaving is no longer counted
- * @param peers the other nodes that are members and answer, with what is on its way there
- * @param candidates what runs here
- * @param costs what moves cost
- * @param movesFree how many moves more may be under way from here, 0 or more
- * @param stay whether this node was told to keep its processes
- * @param caution by how much more than usual a move must gain, 1 or more: {@link MoveAudit#caution}
+ * @param self this node with its internal load, excluding tasks that are migrating away
+ * @param peers the other reachable members, including their in-flight arrivals
+ * @param candidates the tasks that run on this node
+ * @param costs the migration cost model
+ * @param movesFree the number of additional concurrent migrations that this node may start, 0 or
+ *     more
+ * @param stay true if migration away from this node is turned off
+ * @param caution the multiplier for the required gain, at least 1; see {@link MoveAudit#caution}
  * @param waitingForFiles the candidates that mostly wait for their home's files
  */
 public record BalanceInput(
@@ -30,11 +31,11 @@ public record BalanceInput(
     peers = List.copyOf(peers);
     candidates = List.copyOf(candidates);
     if (!(caution >= 1)) {
-      throw new IllegalArgumentException("caution must be at least 1, was " + caution);
+      throw new IllegalArgumentException("the margin factor must be at least 1, was " + caution);
     }
   }
 
-  /** Creates a situation in which no candidate waits for files. */
+  /** Creates an input in which no candidate waits for files. */
   public BalanceInput(
       NodeState self,
       List<NodeState> peers,
@@ -46,7 +47,7 @@ public record BalanceInput(
     this(self, peers, candidates, costs, movesFree, stay, caution, Set.of());
   }
 
-  /** Of a node whose moves have paid. */
+  /** Creates an input that does not raise the required gain. */
   public BalanceInput(
       NodeState self,
       List<NodeState> peers,

@@ -9,57 +9,58 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Decides about places and moves with one idea of cost. Pure: the same arguments and the same state
- * of the generator give the same decision. Another policy implements this interface, is named in
- * the range of the tune {@code policy}, and made in {@link #of}.
+ * Decides placement and migration with a single cost model. Implementations are pure: the same
+ * arguments and random generator state yield the same decision. To add a policy, implement this
+ * interface, add its name to the allowed values of the tune {@code policy}, and create it in {@link
+ * #of}.
  */
 public interface BalancePolicy {
   /**
-   * What it costs to have one more process with this request on that node; only the order and the
-   * ratio count, lower is better. Placement, evacuation and {@code bestnode} use it too.
+   * Returns the cost of adding a task with this request to the node. Lower is better, and only
+   * order and ratios are meaningful. Also used by placement, evacuation and {@code bestnode}.
    *
-   * @param market all nodes that compete for the request
+   * @param market a summary of the nodes that compete for the request
    */
   double price(NodeState node, Resources request, PricingContext market);
 
   /**
-   * The same policy, which has seen now how busy all nodes are; told every round. Only who prices
-   * by how load goes on remembers any of it.
+   * Returns this policy updated with the current load of all nodes. Called every round. Only
+   * policies whose prices depend on load history keep any state.
    */
   default BalancePolicy seeing(Collection<NodeState> nodes, long nowMillis) {
     return this;
   }
 
-  /** How a new process is placed; evacuation goes by the price under every policy. */
+  /** Returns how the host of a new task is selected. Evacuation always selects by price. */
   default HostSelection placing() {
     return HostSelection.PRICE;
   }
 
-  /** One round: what leaves, and why the rest stays; every candidate is in exactly one of both. */
+  /** Runs one balancing round. The result has either a departure or a stay for each candidate. */
   BalanceDecision decide(BalanceInput situation, RandomGenerator random);
 
   /**
-   * What a move to each of the nodes that are known well would bring the one candidate; nothing
-   * where the policy moves nobody.
+   * Estimates the gain and cost of migrating the input's single candidate to each node with a fresh
+   * load report. Returns an empty list if the policy never migrates tasks.
    */
   default List<MoveEstimate> prospects(BalanceInput situation) {
     return List.of();
   }
 
   /**
-   * Whether a round would surely move nothing, told by next to nothing: a simulator of 10,000 nodes
-   * spares itself most rounds by it. The live node decides always, since users want to know why
-   * what stays does.
+   * Checks cheaply whether a round is certain to migrate nothing, which lets a simulation of 10,000
+   * nodes skip most rounds. A live node always runs the round, because users want to know why a
+   * task stays.
    *
-   * @param self this node with the load it uses about itself
-   * @param known what it knows of the others, what is on its way there not counted
-   * @param demand the least that one of its processes takes away with it, in cores
+   * @param self this node with its internal load
+   * @param known the load reports of the other nodes, excluding in-flight arrivals
+   * @param demand the smallest CPU demand of any task on this node, in cores
    */
   default boolean quiet(NodeState self, LoadTable known, double demand) {
     return false;
   }
 
-  /** The policy that the tunes name, with these tunes. */
+  /** Creates the policy that the tunes select and configure. */
   static BalancePolicy of(Tunes tunes) {
     String name = tunes.text(Tune.POLICY);
     return switch (name) {

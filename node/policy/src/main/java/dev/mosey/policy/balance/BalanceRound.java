@@ -17,23 +17,24 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * One round of a policy that moves: keeps the books of what it has given away so far. Policies
- * differ in what a move is worth; who may move, room, memory, herds and bounds are common to all.
+ * Runs one round of a migrating policy and accounts for the departures chosen so far. Policies
+ * differ only in their gain function; this class handles eligibility, capacity, memory shortage,
+ * herd avoidance and migration limits for all of them.
  */
 final class BalanceRound {
-  /** So many of the least loaded nodes are looked at for each process. */
+  /** The number of least loaded nodes that are considered for each task. */
   private static final int TARGETS_MAX = 32;
 
   /**
-   * A node that has joined is left alone for so long, and then those that came meanwhile get work
-   * with it: they are not heard of in the same moment, and the first must not get what is for all.
+   * The delay before a new node becomes a target. Nodes that join during the delay become targets
+   * with it; otherwise the first node to be discovered would receive the work meant for all.
    */
   private static final long SETTLE_MILLIS = 2_000;
 
-  /** Known for less than this, a node has just joined and may be filled in a batch. */
+  /** A node known for less than this time counts as new and may receive a batch of migrations. */
   private static final long JOINED_MILLIS = 15_000;
 
-  /** Loads closer than this are equal: sums of fractions do not come out even. */
+  /** The tolerance for floating-point error when comparing loads. */
   private static final double EQUAL = 1e-9;
 
   /** Serving the task's files is itself a part of its home's load, and ends when it returns. */
@@ -73,8 +74,8 @@ final class BalanceRound {
   }
 
   /**
-   * Whether no move is possible: memory suffices, and no node that is known could be less loaded by
-   * the differential.
+   * True if no migration is possible: this node has enough memory, and no known node can be less
+   * loaded by the differential.
    */
   static boolean quiet(Tunes tunes, NodeState self, LoadTable known, double demand) {
     boolean roomy = !MemoryThresholds.of(tunes).isShort(self);
@@ -83,18 +84,19 @@ final class BalanceRound {
         && self.load() < known.leastLoadAfter(self.name(), demand + differential) - 2 * EQUAL;
   }
 
-  /** What one move is worth. */
+  /** The policy-specific estimate of a migration's benefit. */
   interface Worth {
     /**
-     * The part of its remaining time that the process would save; 0 or less when it must not go.
+     * Returns the fraction of its remaining time that the task would save, or 0 or less if the task
+     * must not migrate.
      *
-     * @param self where it runs, its load and memory counted
-     * @param target where it would go, not counted there yet
+     * @param self the source node, including the task's load and memory
+     * @param target the target node, not yet including the task
      */
     double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market);
   }
 
-  /** One possible move with its figures. */
+  /** A possible migration, with its gain and cost in seconds. */
   private record Option(Candidate candidate, NodeState target, double gain, double cost) {
     double net() {
       return gain - cost;
@@ -109,7 +111,7 @@ final class BalanceRound {
     }
   }
 
-  /** No chance plays a part in it. */
+  /** Estimates the first candidate's migration to each target. Uses no randomness. */
   static List<MoveEstimate> prospects(Tunes tunes, Worth worth, BalanceInput situation) {
     BalanceRound round = new BalanceRound(tunes, worth, situation, new SplittableRandom(0));
     return round.targets.stream()
@@ -226,9 +228,9 @@ final class BalanceRound {
   }
 
   /**
-   * Who leaves for memory: what saves its state before what begins again, of these what costs least
-   * for the memory that it brings, of these what fits best. Where memory is not running out nothing
-   * begins again for it: a slow machine costs less than hours of work.
+   * Selects the task to migrate to free memory, or null. Prefers tasks that checkpoint over tasks
+   * that restart, then the lowest cost per freed MiB, then the closest size. Tasks are restarted
+   * only if memory is nearly exhausted, because a slow machine costs less than hours of lost work.
    */
   private Option victim(double wantedMb, boolean runsOut) {
     return movable.stream()
@@ -244,7 +246,7 @@ final class BalanceRound {
         .orElse(null);
   }
 
-  /** To where most memory is free; null when no node has enough. */
+  /** Returns the migration to the node with the most free memory, or null if no node has enough. */
   private Option forMemory(Candidate candidate) {
     return targets.stream()
         .filter(target -> target.memoryTotalMb() > 0 && takes(target, candidate))
@@ -293,14 +295,16 @@ final class BalanceRound {
     }
   }
 
-  /** How many departures this round may have in all. */
+  /** Returns the total number of departures allowed in this round. */
   private int budget(boolean batch) {
     double usual = tunes.number(Tune.MOVES_PER_ROUND);
     double most = batch ? Math.max(usual, tunes.number(Tune.BATCH_PER_ROUND)) : usual;
     return (int) Math.min(most, situation.movesFree());
   }
 
-  /** Those who would have gone if there had been room in this round. */
+  /**
+   * Keeps all remaining tasks here. Those that would otherwise have migrated get the given reason.
+   */
   private void stayAll(StayReason reason) {
     for (Candidate candidate : movable) {
       Stay stay = explain(candidate);
@@ -321,7 +325,7 @@ final class BalanceRound {
     return best == null && drawn != null ? bestOption(HerdAvoidance.NONE, batchOnly) : best;
   }
 
-  /** The longest expected gain wins: long runners with small images, and that compute. */
+  /** The largest net gain wins, which favors long-running, CPU-bound tasks with small images. */
   private boolean better(Option option, Option best) {
     if (best == null) {
       return true;
@@ -334,9 +338,9 @@ final class BalanceRound {
   }
 
   /**
-   * What sleeps gains nothing from a faster node and leaves no room behind. So of the time gained
-   * that part counts in which the process computes, beside the busiest one here: on a crowded node
-   * none has a core for itself. What does not tell is taken to compute all the time.
+   * Returns the net gain, with the gain scaled by the task's CPU usage: a sleeping task neither
+   * benefits from a faster node nor frees capacity. Usage is relative to the busiest local task,
+   * because no task gets a full core on an overloaded node. Unknown usage counts as CPU-bound.
    */
   private double weighed(Option option) {
     double busy = option.candidate().busyCores();

@@ -10,25 +10,23 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * One process that runs here, as the balancer sees it.
+ * The balancer's view of a task that runs on this node.
  *
- * @param id which
- * @param request what it asked for
- * @param residentMillis how long it has been here
- * @param first it has begun here, and was nowhere before: {@code residency} does not hold it
- * @param rssBytes resident memory
- * @param imageBytes size of its image, or an estimate
- * @param move how it can move
- * @param locked its owner wants it to stay
- * @param settled it runs; neither does it start nor move
- * @param backingOff its last move failed a short while ago
- * @param on only there; empty = anywhere
- * @param not never there
- * @param busyCores how many cores it has kept busy on average while it was here; {@link #UNKNOWN}
- *     when it does not tell
- * @param dirtyBytes how much of its image differs from the one before, which can go ahead; all of
- *     it while that is not known
- * @param needs what the machine must be on which it can go on; null = any
+ * @param request the requested resources
+ * @param residentMillis the time since the task started or arrived on this node
+ * @param first true if the task has never run elsewhere, which exempts it from {@code residency}
+ * @param rssBytes the resident memory
+ * @param imageBytes the actual or estimated image size
+ * @param move how the task can migrate
+ * @param locked true if the owner has locked the task to this node
+ * @param settled true if the task is running, rather than starting or migrating
+ * @param backingOff true if the task's last migration failed recently
+ * @param on the allowed nodes; empty allows all
+ * @param not the excluded nodes
+ * @param busyCores the average CPU usage on this node in cores, or {@link #UNKNOWN}
+ * @param dirtyBytes the bytes that differ from the previous image, which can be pre-copied; the
+ *     full image size if unknown
+ * @param needs the requirements for a machine to restore the task, or null if there are none
  */
 public record Candidate(
     ProcessId id,
@@ -46,19 +44,19 @@ public record Candidate(
     double busyCores,
     long dirtyBytes,
     MachineCompatibility needs) {
-  /** Of a process that does not tell how much it computes. */
+  /** The CPU usage of a task that does not report any. */
   public static final double UNKNOWN = -1;
 
   private static final int NAMED_MOST = 4;
 
-  /** Copies the lists; no more can differ than there is. */
+  /** Copies the lists and caps the dirty size at the image size. */
   public Candidate {
     on = List.copyOf(on);
     not = List.copyOf(not);
     dirtyBytes = Math.min(dirtyBytes, imageBytes);
   }
 
-  /** Of which it is not known how much it computes, nor how much of its image changes. */
+  /** Creates a candidate whose CPU usage and dirty size are unknown. */
   public Candidate(
       ProcessId id,
       Resources request,
@@ -90,7 +88,7 @@ public record Candidate(
         null);
   }
 
-  /** Whether its owner allows that node, and it could go on there. */
+  /** True if the job allows the node and the node can restore the task. */
   boolean mayGoTo(NodeState node) {
     return allows(node.name()) && (needs == null || needs.obstacle(node) == null);
   }
@@ -99,7 +97,7 @@ public record Candidate(
     return (on.isEmpty() || on.contains(node)) && !not.contains(node);
   }
 
-  /** Why none of these nodes has room for it. */
+  /** Explains why none of the nodes can accept the task. */
   Stay nowhere(List<NodeState> nodes) {
     List<NodeState> allowed = nodes.stream().filter(node -> allows(node.name())).toList();
     if (needs == null || allowed.isEmpty() || allowed.stream().anyMatch(this::mayGoTo)) {
@@ -117,21 +115,21 @@ public record Candidate(
     return rssBytes / (double) (1 << 20);
   }
 
-  /** Size of its image in MiB. */
+  /** Returns the image size in MiB. */
   double imageMb() {
     return imageBytes / (double) (1 << 20);
   }
 
-  /** What changes of its image, in MiB. */
+  /** Returns the size of the changed part of the image in MiB. */
   double dirtyMb() {
     return dirtyBytes / (double) (1 << 20);
   }
 
   /**
-   * How long it will still need at its present pace, in seconds: as long as it has run here. Nobody
-   * knows better without being told: for the heavy-tailed running times that processes have, what
-   * has run for t will run for about another t (Harchol-Balter and Downey, 1997). It is counted
-   * from the arrival here, so that what has just moved must run a while before it moves again.
+   * Estimates the remaining run time at the current speed as the time already spent on this node.
+   * Process lifetimes are heavy-tailed, so a process of age t can be expected to run for about
+   * another t (Harchol-Balter and Downey, 1997). Counting from the arrival ensures that a migrated
+   * task runs for a while before it migrates again.
    */
   public double remainingSeconds() {
     return residentMillis / 1_000.0;

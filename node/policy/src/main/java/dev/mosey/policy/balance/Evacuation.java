@@ -10,19 +10,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sends processes to the best other nodes whatever the loads, the gain, locks and residency: for
- * drain, expel, and moves by hand to the best node.
+ * Plans migrations to the best other nodes regardless of the load differential, gain, locks and
+ * residency. Used for drain, expel and manual migration to the best node.
  */
 public final class Evacuation {
   private Evacuation() {}
 
   /**
-   * Where each would go, one after the other, each counted at its target for the next.
+   * Selects a target for each candidate in turn, accounting for the earlier selections.
    *
-   * @param policy whose price decides
-   * @param peers open or not; with what is on its way there
-   * @param reportAgeMaxMillis older reports are not trusted
-   * @param reason word of the move ledger
+   * @param policy the policy that prices the targets
+   * @param peers the other nodes, open or closed, including their in-flight arrivals
+   * @param reportAgeMaxMillis nodes with an older load report are ignored
+   * @param reason the reason for the move ledger
    */
   public static BalanceDecision plan(
       BalancePolicy policy,
@@ -39,7 +39,7 @@ public final class Evacuation {
     PricingContext market = PricingContext.of(peers);
     List<Departure> departures = new ArrayList<>();
     Map<ProcessId, Stay> stays = new HashMap<>();
-    // The largest first: they have the fewest places.
+    // Place the largest tasks first, because they fit on the fewest nodes.
     List<Candidate> ordered =
         candidates.stream()
             .sorted(

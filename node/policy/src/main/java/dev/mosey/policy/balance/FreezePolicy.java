@@ -6,52 +6,53 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Which of its guests a host freezes because it has too much to do, and when it takes work again.
- * Between the two marks nothing changes; and it never takes so much that its own work alone would
- * carry it over the upper one. Immutable: each round gives the next.
+ * Decides which guests an overloaded host freezes, and when the host accepts work again. The two
+ * load thresholds provide hysteresis, and the host never accepts enough work to exceed the upper
+ * one. Immutable: each round returns the next state.
  *
- * @param full whether the load went over the upper mark and has not come below the lower one since
- * @param tight whether something was frozen for memory, and memory is not plentiful since
- * @param frozeAtMillis when something was frozen last; {@link Long#MIN_VALUE} = never
- * @param shortSinceMillis since when memory is short; {@link Long#MAX_VALUE} = it is not
+ * @param full true if the load exceeded the upper threshold and has not yet fallen below the lower
+ *     one
+ * @param tight true if a guest was frozen for lack of memory and memory has not yet recovered
+ * @param frozeAtMillis the time of the last freeze, or {@link Long#MIN_VALUE} if there was none
+ * @param shortSinceMillis the start of the current memory shortage, or {@link Long#MAX_VALUE} if
+ *     there is none
  */
 public record FreezePolicy(boolean full, boolean tight, long frozeAtMillis, long shortSinceMillis) {
-  /** At the start. */
+  /** The state of a host that has just started. */
   public static final FreezePolicy CALM =
       new FreezePolicy(false, false, Long.MIN_VALUE, Long.MAX_VALUE);
 
   /**
-   * What this host is like.
+   * The host's current load and memory state.
    *
-   * @param load 1.0 = every core is busy once
-   * @param loadOfOne what one more process adds to it; above 0
-   * @param memoryShort whether so little is free that processes are to leave
-   * @param memoryPlenty whether that is over for certain
+   * @param load the load; 1.0 means one runnable process per core
+   * @param loadOfOne the load that one more task adds; positive
+   * @param memoryShort true if memory is short enough that tasks should migrate away
+   * @param memoryPlenty true if memory has clearly recovered
    */
   public record State(double load, double loadOfOne, boolean memoryShort, boolean memoryPlenty) {}
 
   /**
-   * A guest that runs.
+   * A running guest.
    *
-   * @param id the process
-   * @param priority lower = more urgent
-   * @param packs whether it can be packed now without losing anything, and may be
-   * @param rssBytes resident memory
-   * @param imageBytes what would have to be written
+   * @param priority the priority; lower is more urgent
+   * @param packs true if a lossless checkpoint is currently possible and allowed
+   * @param rssBytes the resident memory
+   * @param imageBytes the size of the image that freezing would write
    */
   public record Running(
       ProcessId id, int priority, boolean packs, long rssBytes, long imageBytes) {}
 
   /**
-   * What to do now.
+   * The result of one round.
    *
-   * @param next for the next round
-   * @param freeze which to freeze now, or null
-   * @param by why; null when none
+   * @param next the state for the next round
+   * @param freeze the task to freeze now, or null
+   * @param by the cause of the freeze, or null if no task is frozen
    */
   public record Step(FreezePolicy next, ProcessId freeze, FrozenBy by) {}
 
-  /** One round. */
+  /** Runs one round, which selects at most one guest to freeze. */
   public Step round(FreezeRules rules, State state, List<Running> running, long nowMillis) {
     boolean nowFull =
         rules.byLoad()
@@ -69,7 +70,7 @@ public record FreezePolicy(boolean full, boolean tight, long frozeAtMillis, long
     if (tooLong) {
       ProcessId largest = choose(rules, running, Comparator.comparingLong(g -> -g.rssBytes()));
       if (largest != null) {
-        // Memory has its time again to show what this has brought.
+        // Restart the shortage timer to give this freeze time to take effect.
         FreezePolicy next = new FreezePolicy(nowFull, true, nowMillis, nowMillis);
         return new Step(next, largest, FrozenBy.MEMORY);
       }
@@ -95,7 +96,7 @@ public record FreezePolicy(boolean full, boolean tight, long frozeAtMillis, long
         .orElse(null);
   }
 
-  /** How many more processes the host takes in this state; {@link Integer#MAX_VALUE} = any. */
+  /** Returns how many more tasks the host accepts, or {@link Integer#MAX_VALUE} for no limit. */
   public int room(FreezeRules rules, State state) {
     if (full || tight) {
       return 0;

@@ -1,17 +1,18 @@
 package dev.mosey.policy.balance;
 
 /**
- * When a host freezes what runs there, and when it takes work again. MOSIX's red and blue marks
- * ({@code freeze.conf}) are {@code aboveLoad} and {@code belowLoad}.
+ * The thresholds at which a host freezes guests and accepts work again. {@code aboveLoad} and
+ * {@code belowLoad} correspond to the red and blue marks in MOSIX's {@code freeze.conf}.
  *
- * @param aboveLoad load above which guests are frozen (1.0 = every core is busy once); 0 = never
- * @param belowLoad load below which the host takes work again, what was frozen among it; lower than
- *     {@code aboveLoad}, so that one process frozen or thawed does not carry it over both
- * @param keepRunning so many guests are left running whatever the load
- * @param leastPriority guests of this priority number or a greater, less urgent one are frozen
- * @param pauseMillis between two processes: until the load shows what the first has brought
- * @param memoryMillis for how long memory must have been short, and what can move had its chance
- *     to, before something is frozen for it; 0 = never
+ * @param aboveLoad the load above which guests are frozen (1.0 means one runnable process per
+ *     core); 0 disables
+ * @param belowLoad the load below which the host accepts work again, including frozen tasks; lower
+ *     than {@code aboveLoad}, so that one freeze or thaw does not cross both thresholds
+ * @param keepRunning the number of guests that keep running regardless of load
+ * @param leastPriority only guests with this or a higher (less urgent) priority number are frozen
+ * @param pauseMillis the minimum time between two freezes, so that the load can reflect the first
+ * @param memoryMillis how long a memory shortage must last before a guest is frozen, which gives
+ *     tasks time to migrate; 0 disables
  */
 public record FreezeRules(
     double aboveLoad,
@@ -20,13 +21,13 @@ public record FreezeRules(
     int leastPriority,
     long pauseMillis,
     long memoryMillis) {
-  /** Nothing is ever frozen by its host. */
+  /** Rules that disable automatic freezing. */
   public static final FreezeRules NEVER = new FreezeRules(0, 0, 0, 0, 0, 0);
 
   /**
-   * Checks the marks.
+   * Validates the thresholds.
    *
-   * @throws IllegalArgumentException when {@code belowLoad} is not below {@code aboveLoad}
+   * @throws IllegalArgumentException if {@code belowLoad} is not below {@code aboveLoad}
    */
   public FreezeRules {
     if (aboveLoad > 0 && !(belowLoad < aboveLoad)) {
@@ -34,12 +35,12 @@ public record FreezeRules(
     }
   }
 
-  /** Whether the load matters. */
+  /** True if high load triggers freezing. */
   public boolean byLoad() {
     return aboveLoad > 0;
   }
 
-  /** Whether memory matters. */
+  /** True if a memory shortage triggers freezing. */
   public boolean byMemory() {
     return memoryMillis > 0;
   }

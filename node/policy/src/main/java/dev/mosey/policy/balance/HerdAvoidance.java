@@ -5,20 +5,21 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Who else would fill the same room now. Every node decides by itself from nearly the same table;
- * without this, ten busy nodes would all send to the one that is free.
+ * Limits this node's migrations when other nodes compete for the same free capacity. Nodes decide
+ * independently from nearly identical load tables, so ten busy nodes would otherwise all send tasks
+ * to the one idle node.
  *
- * @param count how many other nodes would send to the best target
- * @param part how many usual processes this node sends in this round: its part of the room that the
- *     targets have until they are as loaded as the average, by what each sender has above it
- * @param level the average load
+ * @param count the number of other nodes that would send tasks to the best target
+ * @param part the number of typical tasks that this node may send in this round. The targets'
+ *     headroom below the average load is divided among the senders in proportion to their surplus.
+ * @param level the average load of the cluster
  */
 record HerdAvoidance(int count, double part, double level) {
   static final HerdAvoidance NONE = new HerdAvoidance(0, Double.MAX_VALUE, 0);
 
   /**
-   * What a sender is believed to send that is under the average itself: little, but not nothing,
-   * since those above it may be unable to send.
+   * The surplus assumed for a sender whose load is below average. The value is positive because the
+   * nodes above average may be unable to send tasks.
    */
   private static final double SURPLUS_MIN = 0.1;
 
@@ -58,8 +59,8 @@ record HerdAvoidance(int count, double part, double level) {
     for (NodeState rival : rivals) {
       all += surplus(rival, level);
     }
-    // What the others sent since the best target reported is not seen yet: so many rounds share the
-    // room.
+    // Migrations since the best target's last report are not visible yet, so divide the headroom
+    // among the rounds since that report.
     double rounds = 1 + best.ageMillis() / (double) roundMillis;
     return new HerdAvoidance(rivals.size(), Math.min(own, room * own / all) / rounds, level);
   }
@@ -72,7 +73,10 @@ record HerdAvoidance(int count, double part, double level) {
     return Math.max(1, Math.floor((level - target.load()) / target.unit() + 1e-9));
   }
 
-  /** How many this node sends: its part of the room, rounded by chance so that the sum is right. */
+  /**
+   * Returns the number of tasks that this node may send, rounded randomly to keep the total over
+   * all senders unbiased.
+   */
   int share(RandomGenerator random) {
     if (count == 0) {
       return Integer.MAX_VALUE;
@@ -82,8 +86,9 @@ record HerdAvoidance(int count, double part, double level) {
   }
 
   /**
-   * One of the targets that are under this node's load; null without rivals. The less loaded of two
-   * drawn by their room: chance keeps the rivals apart, the choice keeps the targets even.
+   * Picks a target that is less loaded than this node, or returns null if there are no competitors.
+   * Draws two targets weighted by headroom and takes the less loaded one: randomness spreads the
+   * competitors, and the comparison keeps the targets balanced.
    */
   NodeName draw(List<NodeState> targets, NodeState self, RandomGenerator random) {
     if (count == 0) {

@@ -1,11 +1,11 @@
 package dev.mosey.policy.balance;
 
-/** How a host is chosen among those that have room. */
+/** The strategy for selecting among hosts with free capacity. */
 public enum HostSelection {
-  /** The lowest price; of nearly equal ones the least loaded. */
+  /** Selects the lowest price, and breaks near ties by load. */
   PRICE,
-  /** Anyone, by chance. */
+  /** Selects a host at random. */
   CHANCE,
-  /** One after the other, by the number of the job. */
+  /** Rotates through the hosts by job number. */
   TURN
 }

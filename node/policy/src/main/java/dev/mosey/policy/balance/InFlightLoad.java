@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What has been sent on its way to other nodes and can't be in their reports yet: counted there at
- * once, so that one decision sees what the one before it did. (MOSIX's best-node search does the
- * same with its load constraints: it takes time until an assignment shows in the load.) An entry
- * counts for reports taken before it could show, and lapses. Bounded. Not for several threads.
+ * Tracks tasks that were sent to other nodes but do not appear in their load reports yet, so that
+ * each decision accounts for the previous ones. MOSIX's best-node search uses load constraints for
+ * the same purpose. An entry counts until a report is recent enough to include the task, or until
+ * the entry expires. Bounded and not thread-safe.
  *
- * @param <K> what identifies one that is under way
+ * @param <K> the key that identifies an in-flight task
  */
 public final class InFlightLoad<K> {
   private final long visibleMillis;
@@ -23,17 +23,17 @@ public final class InFlightLoad<K> {
   private final int most;
   private final Map<K, Entry> entries = new LinkedHashMap<>();
 
-  /** The same by target: who asks about some nodes should not have to look at all. */
+  /** The entries indexed by target, so that a query for a few nodes needs no full scan. */
   private final Map<NodeName, Map<K, Entry>> byTarget = new HashMap<>();
 
   private record Entry(NodeName target, Resources request, long sinceMillis) {}
 
   /**
-   * Nothing under way.
+   * Creates an empty tracker.
    *
-   * @param visibleMillis how long it takes at most until a target's own report counts the arrival
-   * @param lapseMillis after this an entry counts no more, whatever became of it
-   * @param most how many entries are kept; the oldest give way
+   * @param visibleMillis the maximum delay until an arrival appears in the target's report
+   * @param lapseMillis the age at which an entry expires unconditionally
+   * @param most the maximum number of entries; the oldest are evicted
    */
   public InFlightLoad(long visibleMillis, long lapseMillis, int most) {
     this.visibleMillis = visibleMillis;
@@ -41,7 +41,7 @@ public final class InFlightLoad<K> {
     this.most = most;
   }
 
-  /** Something has been sent to a node; times never go back. */
+  /** Records that a task was sent to a node. Timestamps must not decrease. */
   public void add(K key, NodeName target, Resources request, long nowMillis) {
     remove(key);
     Entry entry = new Entry(target, request, nowMillis);
@@ -50,7 +50,7 @@ public final class InFlightLoad<K> {
     trim(nowMillis);
   }
 
-  /** Oldest first: what is too much, and what has lapsed. */
+  /** Evicts excess and expired entries, oldest first. */
   private void trim(long nowMillis) {
     Iterator<Map.Entry<K, Entry>> oldest = entries.entrySet().iterator();
     while (oldest.hasNext()) {
@@ -71,7 +71,7 @@ public final class InFlightLoad<K> {
     }
   }
 
-  /** It will not arrive after all. */
+  /** Stops counting a task, for example because it will not arrive. */
   public void remove(K key) {
     Entry entry = entries.remove(key);
     if (entry != null) {
@@ -79,12 +79,15 @@ public final class InFlightLoad<K> {
     }
   }
 
-  /** How many are on their way and not lapsed. */
+  /** Returns the number of in-flight tasks. */
   public int size() {
     return entries.size();
   }
 
-  /** The nodes with what is on its way to each; drops what shows in a report, or has lapsed. */
+  /**
+   * Returns the node states with in-flight tasks added. Drops entries that have expired or that a
+   * report already includes.
+   */
   public Map<NodeName, NodeState> over(Map<NodeName, NodeState> states, long nowMillis) {
     trim(nowMillis);
     if (entries.isEmpty()) {

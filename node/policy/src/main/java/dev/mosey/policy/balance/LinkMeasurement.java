@@ -1,14 +1,14 @@
 package dev.mosey.policy.balance;
 
 /**
- * What has been measured on the way to another node, with nothing that moved: from there a move's
- * cost is estimated before there was one, and for images larger than those that moved.
+ * Benchmark results for the link to another node. Used to estimate the cost of the first migration
+ * to that node, and of images larger than any migrated so far.
  *
- * @param roundTripSeconds of a small message there and back
- * @param startSeconds from the wish to start a body there until it runs
- * @param writeBytesPerSecond at which an image is kept here
- * @param carryBytesPerSecond at which it is fetched, checked and kept there
- * @param readBytesPerSecond at which it is read there
+ * @param roundTripSeconds the round-trip time of a small message
+ * @param startSeconds the time that the target takes to start a workload
+ * @param writeBytesPerSecond the rate at which this node writes an image
+ * @param carryBytesPerSecond the rate at which the target fetches, verifies and stores an image
+ * @param readBytesPerSecond the rate at which the target reads an image
  */
 public record LinkMeasurement(
     double roundTripSeconds,
@@ -16,10 +16,10 @@ public record LinkMeasurement(
     double writeBytesPerSecond,
     double carryBytesPerSecond,
     double readBytesPerSecond) {
-  /** A move takes an offer, the home's decision, and the first request for its image. */
+  /** One round trip each for the offer, the home's decision and the first image request. */
   private static final int ROUND_TRIPS = 3;
 
-  /** Checks that all of them are figures of something. */
+  /** Checks that the times are non-negative and the rates are positive. */
   public LinkMeasurement {
     if (!(roundTripSeconds >= 0
         && startSeconds >= 0
@@ -31,16 +31,16 @@ public record LinkMeasurement(
     }
   }
 
-  /** The least that a move takes without its image, in seconds. */
+  /** Returns the minimum duration of a migration, excluding the image transfer. */
   public double setupSeconds() {
     return ROUND_TRIPS * roundTripSeconds + startSeconds;
   }
 
   /**
-   * For how long an image is under way, in seconds: one step after the other.
+   * Returns the time needed to write, transfer and read an image in sequence.
    *
-   * @param imageBytes its size: all of it is written here and read there
-   * @param carriedBytes what of it is not there yet
+   * @param imageBytes the full image size, which the source writes and the target reads
+   * @param carriedBytes the bytes that the target does not have yet
    */
   public double travelSeconds(long imageBytes, double carriedBytes) {
     return imageBytes / writeBytesPerSecond

@@ -7,18 +7,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Which link is to be measured next: the one whose figures are oldest, if they are old enough. One
- * at a time, and spread over the period, so that the cost is the same at all times. Pure.
+ * Schedules link measurements, oldest first. Links are measured one at a time and spread over the
+ * refresh period to keep the overhead constant. Pure.
  */
 public final class LinkRefresh {
   private LinkRefresh() {}
 
   /**
-   * The node to which the link is due.
+   * Returns the peer with the oldest measurement, if that measurement is due for a refresh.
    *
-   * @param measuredMillis when the link to each node was measured last; absent = never
-   * @param others the members that answer, this one left out
-   * @param everyMillis how old figures may get; 0 = they are never measured again
+   * @param measuredMillis the time of the last measurement by node; absent if never measured
+   * @param others the other reachable members
+   * @param everyMillis the refresh period; 0 disables refreshing
    */
   public static Optional<NodeName> due(
       Map<NodeName, Long> measuredMillis,
@@ -41,10 +41,10 @@ public final class LinkRefresh {
   }
 
   /**
-   * How long to wait before one is looked for again: so that all are measured within the period.
+   * Returns a polling interval that is short enough to measure all links within the period.
    *
-   * @param others how many there are
-   * @param leastMillis shortest wait
+   * @param others the number of peers
+   * @param leastMillis the minimum interval
    */
   public static long pauseMillis(int others, long everyMillis, long leastMillis) {
     return Math.max(leastMillis, everyMillis / (2L * Math.max(1, others)));

@@ -12,29 +12,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a machine must have in common with the one on which a running program was packed: the
- * program has found out what its processor can do, and has the C library in its memory. Every node
- * that moves any program says of which kind it is, beside its labels; an image says it as its
- * format.
+ * The properties that determine whether a machine can restore a checkpoint from another machine.
+ * They matter because a running program has already detected its CPU features and mapped the C
+ * library. Nodes that support live migration publish these properties with their labels, and images
+ * record them in their format string.
  *
- * @param features a bit for each of {@link #FEATURES} that the processor has
- * @param library C library by distribution and version, like {@code debian-glibc-2.36}; empty in
- *     images of the first release
- * @param build tells one build of that library and those beside it from another; {@link #ANY} of an
- *     image that brings its libraries along
- * @param criu version of CRIU, by which programs are packed: an older one can't read what a newer
- *     one has packed. 4002 = 4.2; 0 unknown
+ * @param features a bit mask of the {@link #FEATURES} that the CPU supports
+ * @param library the C library's distribution and version, such as {@code debian-glibc-2.36}; empty
+ *     in images of the first release
+ * @param build identifies the build of the C library and related libraries; {@link #ANY} for an
+ *     image that bundles its libraries
+ * @param criu the CRIU version (4002 means 4.2), or 0 if unknown. CRIU cannot restore the dumps of
+ *     a newer version.
  * @param xsaveBytes the size of the CPU's register save area; 0 for nodes and images of versions
  *     that do not report it. Such nodes cannot restore the images of this version.
  */
 public record MachineCompatibility(
     long features, String library, String build, int criu, int xsaveBytes) {
-  /** Any build of the library will do. */
+  /** Matches any build of the C library. */
   public static final String ANY = "any";
 
   /**
-   * Instructions that programs use where they find them, as Linux calls them. The place is the bit:
-   * new ones come last.
+   * The Linux names of CPU features that programs use when available. The index is the bit
+   * position, so append new features at the end.
    */
   static final List<String> FEATURES =
       List.of(
@@ -58,7 +58,9 @@ public record MachineCompatibility(
   private static final Pattern PUBLISHED =
       Pattern.compile(RESOURCE + "([0-9a-f]+):([^:]+):([^:]+)(?::([0-9]+))?");
 
-  /** What the first release called the levels of x86-64: each has what those before it have. */
+  /**
+   * The features that each x86-64 level adds to the previous one, as defined by the first release.
+   */
   private static final List<Set<String>> LEVELS =
       List.of(
           Set.of("sse4_2", "popcnt"),
@@ -68,15 +70,15 @@ public record MachineCompatibility(
   private static final Pattern VERSION = Pattern.compile("([0-9]{1,3})\\.([0-9]{1,3})");
   private static final int MAJOR = 1_000;
 
-  /** So many of the missing instructions are named. */
+  /** The maximum number of missing CPU features to list in a message. */
   private static final int NAMED_MOST = 3;
 
-  /** Creates the kind that an older version reports. */
+  /** Creates the properties that an older version reports, which lack the XSAVE size. */
   public MachineCompatibility(long features, String library, String build, int criu) {
     this(features, library, build, criu, 0);
   }
 
-  /** That of a machine with a processor that has these flags, among others. */
+  /** Creates the properties of a machine with the given CPU flags. Unknown flags are ignored. */
   public static MachineCompatibility of(Set<String> flags, String library, String build) {
     long features = 0;
     for (int bit = 0; bit < FEATURES.size(); bit++) {
@@ -85,7 +87,7 @@ public record MachineCompatibility(
     return new MachineCompatibility(features, library, build, 0);
   }
 
-  /** The same with this version of CRIU, like {@code 4.1.1}; null = not known. */
+  /** Returns a copy with the given CRIU version, such as {@code 4.1.1}; null means unknown. */
   public MachineCompatibility withCriu(String version) {
     Matcher numbers = VERSION.matcher(version == null ? "" : version);
     int number =
@@ -100,7 +102,9 @@ public record MachineCompatibility(
     return new MachineCompatibility(features, library, build, criu, bytes);
   }
 
-  /** What the image needs that has this format; null when it goes on anywhere. */
+  /**
+   * Parses the requirements from an image format. Returns null if any node can restore the image.
+   */
   public static MachineCompatibility ofImage(String imageFormat) {
     String format = imageFormat == null ? null : Image.withoutOlder(imageFormat);
     if (format != null && format.startsWith(FORMAT)) {
@@ -119,7 +123,7 @@ public record MachineCompatibility(
     return of(flags, "", words[1]);
   }
 
-  /** What a node says that has these resources; null when it says nothing. */
+  /** Parses the properties from a node's resources. Returns null if the node publishes none. */
   public static MachineCompatibility in(Resources has) {
     for (String name : has.amounts().tailMap(RESOURCE).keySet()) {
       Matcher published = PUBLISHED.matcher(name);
@@ -141,7 +145,7 @@ public record MachineCompatibility(
         : 0;
   }
 
-  /** As a node says it to all, beside what it has for jobs. */
+  /** Encodes the properties as entries that a node publishes with its resources. */
   public Map<String, Double> published() {
     String main = RESOURCE + text(":");
     return xsaveBytes == 0
@@ -149,7 +153,7 @@ public record MachineCompatibility(
         : Map.of(main, Resources.PLENTY, XSAVE_RESOURCE + xsaveBytes, Resources.PLENTY);
   }
 
-  /** The format of images that are made there. */
+  /** Returns the format string for images created on this machine. */
   public String format() {
     return FORMAT + text(" ") + (xsaveBytes == 0 ? "" : " " + xsaveBytes);
   }
@@ -158,18 +162,21 @@ public record MachineCompatibility(
     return String.join(between, Long.toHexString(features), library, build, Integer.toString(criu));
   }
 
-  /** The same for what brings its libraries along. */
+  /** Returns the requirements of an image that bundles its libraries. */
   public MachineCompatibility carried() {
     return new MachineCompatibility(features, library, ANY, criu, xsaveBytes);
   }
 
-  /** Whether machines of that kind have the same C library, but another build of it or its like. */
+  /**
+   * True if the other machine has the same C library version but different system library builds.
+   */
   public boolean isOtherBuildOf(MachineCompatibility other) {
     return other != null && library.equals(other.library) && !build.equals(other.build);
   }
 
   /**
-   * Why a program that needs this can't go on at that node, or null; also while that is not known.
+   * Returns why the node cannot restore a program with these requirements, or null if the node is
+   * compatible or its properties are unknown.
    */
   public String obstacle(NodeState node) {
     MachineCompatibility there = in(node.has());
@@ -177,9 +184,9 @@ public record MachineCompatibility(
   }
 
   /**
-   * Why a program that needs this can't go on at a node of that kind, or null.
+   * Returns why the target cannot restore a program with these requirements, or null if it can.
    *
-   * @param node what it is called
+   * @param node the target's name, for the message
    */
   public String obstacle(String node, MachineCompatibility there) {
     long missing = features & ~there.features;
@@ -198,8 +205,8 @@ public record MachineCompatibility(
     if (mayOverflowSaveArea(there)) {
       return node + "'s CPU has a larger or different register save area (XSAVE)";
     }
-    // The restore compares the very libraries that the job uses. An image of the first release does
-    // not name its C library, so only an equal build proves that one.
+    // The restore compares the exact libraries that the job uses. Images of the first release do
+    // not name their C library, so they require an identical build.
     boolean fits = !library.isEmpty() || build.equals(there.build);
     return fits ? null : node + " has different builds of the system libraries";
   }

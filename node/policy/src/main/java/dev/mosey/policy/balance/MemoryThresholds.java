@@ -4,15 +4,15 @@ import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 
 /**
- * When a node is short of memory: when hardly any is free, or when its processes stand still for
- * it, which begins before.
+ * Defines when a node is short of memory: either little memory is free, or processes stall on
+ * memory, which usually happens earlier.
  *
- * @param low part of its memory; with less free, processes leave
- * @param high part that is to be free when they have
- * @param pressure percent of the time: {@link NodeState#memoryPressure}; above it, processes leave
+ * @param low the fraction of free memory below which tasks migrate away
+ * @param high the fraction of free memory that these migrations aim to restore
+ * @param pressure the {@link NodeState#memoryPressure} in percent above which tasks migrate away
  */
 public record MemoryThresholds(double low, double high, double pressure) {
-  /** As the tunes have them. */
+  /** Reads the thresholds from the tunes. */
   public static MemoryThresholds of(Tunes tunes) {
     return new MemoryThresholds(
         tunes.number(Tune.MEMORY_LOW) / 100,
@@ -20,24 +20,27 @@ public record MemoryThresholds(double low, double high, double pressure) {
         tunes.number(Tune.MEMORY_PRESSURE));
   }
 
-  /** Whether processes are to leave. */
+  /** True if tasks should migrate away from the node to free memory. */
   public boolean isShort(NodeState node) {
     return runsOut(node) || node.memoryPressure() > pressure;
   }
 
-  /** Whether that is over for certain. */
+  /** True if free memory is at or above the high watermark and pressure is within the limit. */
   public boolean isPlenty(NodeState node) {
     return node.memoryPressure() <= pressure && node.memoryFreeMb() >= high * node.memoryTotalMb();
   }
 
-  /** Whether hardly any is free; never of a node that does not tell. */
+  /**
+   * True if free memory is below the low watermark. False if the node does not report its memory.
+   */
   boolean runsOut(NodeState node) {
     return node.memoryTotalMb() > 0 && node.memoryFreeMb() < low * node.memoryTotalMb();
   }
 
   /**
-   * How many MiB are to leave a node that is short. Where enough is free and processes stand still
-   * all the same, nobody knows how much would help: as much as lies between the two marks.
+   * Returns the MiB to free on a node that is short of memory. If processes stall although enough
+   * memory is free, the right amount is unknown, so at least the gap between the watermarks is
+   * used.
    */
   double missingMb(NodeState node) {
     double total = node.memoryTotalMb();
@@ -45,7 +48,10 @@ public record MemoryThresholds(double low, double high, double pressure) {
     return runsOut(node) ? missing : Math.max(missing, Math.max(1, (high - low) * total));
   }
 
-  /** Whether it would not be short with so much more in use; also of one that does not tell. */
+  /**
+   * True if the node can take the additional memory without a shortage. Unreported memory is
+   * assumed to suffice.
+   */
   boolean suffices(NodeState node, double moreMb) {
     return node.memoryPressure() <= pressure
         && (node.memoryTotalMb() <= 0

@@ -3,17 +3,15 @@ package dev.mosey.policy.balance;
 import java.util.Locale;
 
 /**
- * Whether moves pay: what they were predicted to gain beside what they did. After each move that
- * has been judged it keeps decaying means of both; when the realised gain falls short, moves must
- * gain more than usual before they are made, and the shortfall says how much more. Moves that pay
- * again, or time without any, bring it back. Pure and immutable.
+ * Compares moving averages of the predicted and realised gains of migrations. When realised gains
+ * fall short, the audit raises the gain required for further migrations. The requirement drops
+ * again when migrations pay off or as time passes. Pure and immutable.
  *
- * @param predictedSeconds decayed mean of the predicted gains
- * @param realisedSeconds decayed mean of the realised gains, costs already taken off; may be
- *     negative
- * @param judged how many moves have been judged
- * @param caution by how much more than usual a move must gain, 1 to {@value #CAUTION_MOST}
- * @param sinceMillis when caution last changed
+ * @param predictedSeconds the moving average of predicted gains
+ * @param realisedSeconds the moving average of realised gains net of costs; may be negative
+ * @param judged the number of migrations evaluated since the margin factor last changed
+ * @param caution the multiplier for the required gain, from 1 to {@value #CAUTION_MOST}
+ * @param sinceMillis when the margin factor last changed
  */
 public record MoveAudit(
     double predictedSeconds,
@@ -21,29 +19,33 @@ public record MoveAudit(
     long judged,
     double caution,
     long sinceMillis) {
-  /** The most caution there is. */
+  /** The upper bound of the margin factor. */
   public static final double CAUTION_MOST = 16;
 
-  /** Nothing known: moves are trusted. */
+  /** The state before any migration has been evaluated. */
   public static final MoveAudit TRUSTING = new MoveAudit(0, 0, 0, 1, 0);
 
-  /** The weight of the newest move. */
+  /** The weight of the newest sample in the moving averages. */
   private static final double NEWEST = 0.125;
 
-  /** Fewer moves than this prove nothing. */
+  /** The number of samples required before the margin factor is adjusted. */
   private static final int JUDGED_LEAST = 8;
 
-  /** Moves pay when at least this part of what was predicted comes true. */
+  /**
+   * Migrations count as worthwhile if they realise at least this fraction of the predicted gain.
+   */
   private static final double PAYS = 0.25;
 
-  /** After so long without a change caution is halved: what was true then may be so no longer. */
+  /**
+   * The margin factor is halved after this long without a change, because the evidence is stale.
+   */
   private static final long FORGET_MILLIS = 60_000;
 
   /**
-   * One more move has been judged.
+   * Returns the state after one more evaluated migration.
    *
-   * @param predicted its gain as predicted, seconds
-   * @param realised what it gained in fact, its pause taken off; may be negative
+   * @param predicted the predicted gain in seconds
+   * @param realised the actual gain minus the downtime, in seconds; may be negative
    */
   public MoveAudit judged(double predicted, double realised, long nowMillis) {
     double weight = Math.max(NEWEST, 1.0 / (judged + 1));
@@ -61,18 +63,18 @@ public record MoveAudit(
     if (wanted == caution) {
       return new MoveAudit(expected, real, judged + 1, caution, sinceMillis);
     }
-    // Judged anew from here: the moves that led to this must not lead to more of it.
+    // Reset the sample count so that the same migrations do not change the factor again.
     return new MoveAudit(expected, real, 0, wanted, nowMillis);
   }
 
-  /** As time passes without a change. */
+  /** Returns the state at the given time, halving a margin factor that has become stale. */
   public MoveAudit at(long nowMillis) {
     return caution > 1 && nowMillis - sinceMillis >= FORGET_MILLIS
         ? new MoveAudit(0, 0, 0, Math.max(1, caution / 2), nowMillis)
         : this;
   }
 
-  /** One line for users. */
+  /** Returns a one-line summary for users. */
   public String sentence() {
     if (caution > 1) {
       return String.format(

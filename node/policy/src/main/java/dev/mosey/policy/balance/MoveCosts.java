@@ -8,32 +8,31 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a move costs the process that moves, in seconds in which it does not compute: set-up plus
- * what is carried of its image meanwhile, over bandwidth; one that begins again pays in addition
- * for all it has done here. An older image goes ahead while it runs on, and costs it nothing.
- * Set-up and bandwidth are assumed (tunes {@code cost.setup}, {@code cost.bandwidth}) until the
- * link to that node has been measured; and moves themselves know the set-up better than both.
+ * Estimates the cost of a migration as the task's downtime in seconds: the setup time plus the time
+ * to transfer the part of the image that was not pre-copied. A task that restarts also loses its
+ * run time on this node. The tunes {@code cost.setup} and {@code cost.bandwidth} apply until the
+ * link has been measured. Setup times from actual migrations take precedence over both sources.
  *
- * @param setupSeconds assumed
- * @param bytesPerSecond how fast an image travels
- * @param measured set-up by target, as moves have shown it
- * @param links by target, as measured without a move
+ * @param setupSeconds the default setup time
+ * @param bytesPerSecond the default transfer rate
+ * @param measured the setup time observed in actual migrations, by target
+ * @param links the link measurements by target
  */
 public record MoveCosts(
     double setupSeconds,
     double bytesPerSecond,
     Map<NodeName, Double> measured,
     Map<NodeName, LinkMeasurement> links) {
-  /** The weight of the newest measurement. */
+  /** The weight of the newest sample in the moving average. */
   private static final double NEWEST = 0.25;
 
   /**
-   * For so long an older image goes ahead: half of {@code offer-patience} as it usually is. What
-   * has not come by then follows with what has changed.
+   * The assumed duration of pre-copy: half the default {@code offer-patience}. Any remainder is
+   * transferred with the changed blocks.
    */
   private static final double AHEAD_SECONDS = 4;
 
-  /** Most nodes whose figures are kept. */
+  /** The maximum number of nodes for which setup times are stored. */
   private static final int MEASURED_MAX = 1_024;
 
   /** Copies the maps. */
@@ -42,36 +41,35 @@ public record MoveCosts(
     links = Map.copyOf(links);
   }
 
-  /** Without measured links. */
+  /** Creates a cost model without link measurements. */
   public MoveCosts(double setupSeconds, double bytesPerSecond, Map<NodeName, Double> measured) {
     this(setupSeconds, bytesPerSecond, measured, Map.of());
   }
 
-  /** As assumed by the tunes, with what moves have shown so far. */
+  /** Creates a cost model from the tunes and the observed setup times. */
   public static MoveCosts of(Tunes tunes, Map<NodeName, Double> measured) {
     return of(tunes, measured, Map.of());
   }
 
-  /** The same, with what has been measured without a move. */
+  /** Creates a cost model from the tunes, the observed setup times and link measurements. */
   public static MoveCosts of(
       Tunes tunes, Map<NodeName, Double> measured, Map<NodeName, LinkMeasurement> links) {
     return new MoveCosts(
         tunes.number(Tune.COST_SETUP), tunes.bytes(Tune.COST_BANDWIDTH), measured, links);
   }
 
-  /** What moving this process to that node costs, in seconds. */
+  /** Returns the cost of migrating the task to the target, in seconds. */
   public double seconds(Candidate candidate, NodeName target) {
     double again = candidate.move() == MoveMode.RESTART ? candidate.remainingSeconds() : 0;
     return setup(target) + travel(target, candidate.imageBytes(), candidate.dirtyBytes()) + again;
   }
 
   /**
-   * With one more measurement.
+   * Returns a copy whose setup time for the target reflects a completed migration.
    *
-   * @param target where a process has gone
-   * @param imageBytes size of its image
-   * @param dirtyBytes how much of that differed from an older one
-   * @param pauseSeconds how long it stood still
+   * @param imageBytes the image size
+   * @param dirtyBytes the bytes that differed from the previous image
+   * @param pauseSeconds the task's downtime
    */
   public MoveCosts measuredTo(
       NodeName target, long imageBytes, long dirtyBytes, double pauseSeconds) {

@@ -3,9 +3,9 @@ package dev.mosey.policy.balance;
 import dev.mosey.protocol.id.NodeName;
 
 /**
- * What a move to one node would bring a process, and cost it, whether or not that pays.
+ * The predicted gain and cost of migrating a task to one node, whether or not it is worthwhile.
  *
- * @param gainSeconds of its remaining time, as the policy expects it; 0 or less: it would not be
- *     faster there
+ * @param gainSeconds the predicted reduction of the remaining run time; 0 or less if the task would
+ *     not run faster
  */
 public record MoveEstimate(NodeName node, double gainSeconds, double costSeconds) {}

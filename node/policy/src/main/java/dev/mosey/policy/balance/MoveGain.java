@@ -1,17 +1,19 @@
 package dev.mosey.policy.balance;
 
 /**
- * What one move gains, as the node that it left sees it: how slow that node would be had it kept
- * what it gave away, beside how slow the target is. Every second there is worth slowness here /
- * slowness there seconds here, the pause taken off. Pure and immutable.
+ * Tracks the realised gain of one migration on the source node. Compares the target's slowdown with
+ * the slowdown that the source would have if its tasks had stayed: each second on the target is
+ * worth (source slowdown / target slowdown) seconds on the source. The downtime is subtracted. Pure
+ * and immutable.
  *
- * @param predictedSeconds its gain as predicted
- * @param expectedMillis how long it was expected to run there: the remaining time that the policy
- *     assumed less the gain
- * @param pauseSeconds for which it stood still
- * @param sinceMillis when it had moved
- * @param seenMillis until when loads have been seen
- * @param savedSeconds gained until then, the pause not taken off; may be negative
+ * @param predictedSeconds the predicted gain
+ * @param expectedMillis the expected run time on the target: the assumed remaining time minus the
+ *     gain
+ * @param pauseSeconds the task's downtime
+ * @param sinceMillis when the migration completed
+ * @param seenMillis the time of the last load sample
+ * @param savedSeconds the gain up to the last sample, before subtracting the downtime; may be
+ *     negative
  */
 public record MoveGain(
     double predictedSeconds,
@@ -20,25 +22,25 @@ public record MoveGain(
     long sinceMillis,
     long seenMillis,
     double savedSeconds) {
-  /** No move is watched for longer; what it gained by then stands for the rest. */
+  /** The maximum observation time. The gain up to this point is taken as representative. */
   public static final long WATCHED_MILLIS_MAX = 600_000;
 
   private static final double EXPECTED_MILLIS_LEAST = 1_000;
 
   /**
-   * What came of a move.
+   * The outcome of a migration.
    *
-   * @param predictedSeconds what was to be gained in the time that was watched: all of it when the
-   *     process ended sooner than expected
-   * @param realisedSeconds what was gained in it, the pause taken off; may be negative
-   * @param watchedSeconds for how long the process was watched there
+   * @param predictedSeconds the predicted gain for the observed period, or the full prediction if
+   *     the task finished early
+   * @param realisedSeconds the actual gain in that period minus the downtime; may be negative
+   * @param watchedSeconds how long the task was observed on the target
    */
   public record Verdict(double predictedSeconds, double realisedSeconds, double watchedSeconds) {}
 
   /**
-   * A move has just been made.
+   * Starts tracking a migration that has just completed.
    *
-   * @param remainingSeconds the remaining time at its old place that the policy assumed
+   * @param remainingSeconds the remaining run time on the source that the policy assumed
    */
   public static MoveGain made(
       double predictedSeconds, double remainingSeconds, double pauseSeconds, long nowMillis) {
@@ -53,10 +55,10 @@ public record MoveGain(
   }
 
   /**
-   * From when it was last seen until now it was so slow there and would have been so slow here.
+   * Returns a copy that includes the gain since the last sample.
    *
-   * @param here seconds for one second's work, above 0
-   * @param there the same
+   * @param here the seconds that one second of work would take on the source; positive
+   * @param there the seconds that one second of work takes on the target; positive
    */
   public MoveGain seen(double here, double there, long nowMillis) {
     double seconds = Math.max(0, nowMillis - seenMillis) / 1_000.0;
@@ -69,19 +71,22 @@ public record MoveGain(
         savedSeconds + seconds * (here / there - 1));
   }
 
-  /** Whether it has been watched for as long as it was expected to run, or long enough. */
+  /** True once the expected run time or the maximum observation time has elapsed. */
   public boolean due(long nowMillis) {
     return nowMillis - sinceMillis >= Math.min(expectedMillis, WATCHED_MILLIS_MAX);
   }
 
-  /** The verdict while it still runs there. */
+  /** Evaluates a task that still runs on the target against the prorated prediction. */
   public Verdict judged() {
     double watched = seenMillis - sinceMillis;
     double part = Math.min(1, watched / expectedMillis);
     return new Verdict(predictedSeconds * part, savedSeconds - pauseSeconds, watched / 1_000);
   }
 
-  /** The verdict on what ended, or left there, at that time: all of the gain was due by then. */
+  /**
+   * Evaluates a task that finished or left the target at the given time against the full
+   * prediction.
+   */
   public Verdict ended(long atMillis) {
     double seen = Math.max(1, seenMillis - sinceMillis);
     double stayed = Math.clamp((double) (atMillis - sinceMillis), 0, seen);

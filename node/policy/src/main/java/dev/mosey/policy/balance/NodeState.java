@@ -11,24 +11,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One node as a decision sees it: its report, with what is under way added.
+ * The scheduler's view of a node: the node's load report plus in-flight tasks.
  *
- * @param host the node in its session
- * @param load 1.0 = every core is busy once
- * @param speed above 0; 1.0 = standard
- * @param cores 1 or more
- * @param slots how many processes it would run at most
- * @param running processes there, those on their way counted
- * @param free resources not reserved
- * @param memoryTotalMb of the machine; 0 unknown
- * @param memoryFreeMb available
- * @param open whether it takes guests
- * @param ageMillis how old this is
- * @param knownMillis for how long the node has been known in this session
- * @param foreign the part of the load that none of the processes counted in {@code running} causes
- * @param memoryPressure percent of the last ten seconds in which something there stood still for
- *     memory (the kernel's PSI); 0 also when that is not known
- * @param has what it has in all, busy or not: labels, and resources beside cores and memory
+ * @param host the node and its session
+ * @param load the load; 1.0 means one runnable process per core
+ * @param speed the relative CPU speed; positive, with 1.0 as the standard
+ * @param cores the number of cores, at least 1
+ * @param slots the maximum number of tasks
+ * @param running the number of tasks, including in-flight arrivals
+ * @param free the unreserved resources
+ * @param memoryTotalMb the machine's total memory, or 0 if unknown
+ * @param memoryFreeMb the available memory
+ * @param open true if the node accepts guests
+ * @param ageMillis the age of the report
+ * @param knownMillis how long the node has been known in this session
+ * @param foreign the part of the load not caused by the tasks counted in {@code running}
+ * @param memoryPressure the percentage of the last ten seconds in which a process stalled on memory
+ *     (PSI), or 0 if unknown
+ * @param has the node's labels and total resources other than cores and memory, reserved or not
  */
 public record NodeState(
     HostId host,
@@ -47,7 +47,7 @@ public record NodeState(
     double memoryPressure,
     Resources has) {
 
-  /** Makes senseless figures harmless: a report comes from another machine. */
+  /** Replaces invalid values with safe defaults, because reports come from other machines. */
   public NodeState {
     cores = Math.max(1, cores);
     speed = speed > 0 && Double.isFinite(speed) ? speed : 1;
@@ -56,7 +56,7 @@ public record NodeState(
     memoryPressure = memoryPressure >= 0 && Double.isFinite(memoryPressure) ? memoryPressure : 0;
   }
 
-  /** Of a node of which it is not known what part of its load is foreign: all of it may be. */
+  /** Creates a state whose external load is unknown, and treats all load as external. */
   public NodeState(
       HostId host,
       double load,
@@ -88,7 +88,7 @@ public record NodeState(
         Resources.NONE);
   }
 
-  /** From a report. */
+  /** Creates a state from a load report. */
   public static NodeState of(LoadReport report, long knownMillis) {
     return new NodeState(
         report.host(),
@@ -109,12 +109,11 @@ public record NodeState(
   }
 
   /**
-   * All nodes made comparable: the nodes of one machine share its run queue, which each has sampled
-   * at another moment; so that chance makes no difference between them, they get one figure for
-   * other people's work, the first of them in the list setting it.
+   * Converts reports to comparable states. Nodes on one machine share a run queue but sample it at
+   * different times. To remove that noise, they all get the external load of the first one listed.
    *
-   * @param reports the reader's own first
-   * @param known for how long each has been known, in the same order
+   * @param reports the reports, starting with the local node's
+   * @param known how long each node has been known, in the same order
    */
   public static List<NodeState> comparable(List<LoadReport> reports, List<Long> known) {
     Map<String, Double> foreign = new HashMap<>();
@@ -133,42 +132,44 @@ public record NodeState(
     return states;
   }
 
-  /** Its name. */
+  /** Returns the node's name. */
   public NodeName name() {
     return host.node();
   }
 
-  /** The load that one usual process adds here. */
+  /** Returns the load that one typical task adds to this node. */
   public double unit() {
     return Loads.load(Loads.USUAL_DEMAND, cores, speed);
   }
 
-  /** Whether it never runs guests; one that is closed has no slots either, until it opens. */
+  /**
+   * True if the node never runs guests. A closed node also reports no slots, but only temporarily.
+   */
   public boolean hostsNothing() {
     return slots == 0 && open;
   }
 
-  /** Processes more that it would take. */
+  /** Returns the number of additional tasks that the node can accept. */
   public int freeSlots() {
     return Math.max(0, slots - running);
   }
 
-  /** The load after a process with this request has come. */
+  /** Returns the load after a task with this request arrives. */
   public double loadAfter(Resources request) {
     return Loads.afterArrival(load, Loads.demand(request), cores, speed);
   }
 
   /**
-   * The load that processes and other people's work cause at present. The load that is exported
-   * falls slowly behind what has ended; whoever places by it keeps away from a node that is free
-   * again. The number of processes knows no delay, so the less of both counts.
+   * Estimates the instantaneous load. The exported load decays slowly after tasks finish, which
+   * would make placement avoid a node that is already free. The task count has no such lag, so the
+   * lower of the two estimates is used.
    */
   public double presentLoad() {
     double reserved = Math.max(running, cores - free.cores());
     return Math.min(load, foreign + Loads.load(reserved, cores, speed));
   }
 
-  /** Whether there is a slot and room for this request. */
+  /** True if the node has a free slot and enough resources for the request. */
   public boolean fits(Resources request) {
     if (freeSlots() <= 0) {
       return false;
@@ -181,32 +182,34 @@ public record NodeState(
     return true;
   }
 
-  /** What is left of a resource: not reserved, and of memory no more than is really there. */
+  /** Returns the unreserved amount of a resource. Memory is capped at the measured free memory. */
   public double available(String resource) {
     return really(resource, free);
   }
 
-  /** The same, of what is not reserved by another account. */
+  /**
+   * Returns the available amount of a resource, given the caller's view of unreserved resources.
+   */
   public double really(String resource, Resources unreserved) {
     if (Resources.labelIn(resource) != null) {
-      return has.get(resource); // nobody uses it up, so no account has it
+      return has.get(resource); // Labels are never consumed or reserved.
     }
     double left = unreserved.get(resource);
     boolean measured = resource.equals(Resources.MEMORY_MB) && memoryTotalMb > 0;
     return measured ? Math.min(left, (double) memoryFreeMb) : left;
   }
 
-  /** The same node with another load. */
+  /** Returns a copy with the given load. */
   public NodeState withLoad(double other) {
     return with(other, foreign);
   }
 
-  /** The same node with another figure for what none of its processes causes. */
+  /** Returns a copy with the given external load, and the total load adjusted to match. */
   private NodeState withForeign(double other) {
     return with(Math.max(0, load - foreign + other), other);
   }
 
-  /** The same node, of which it is known what it has. */
+  /** Returns a copy with the given labels and total resources. */
   public NodeState having(Resources all) {
     return with(load, foreign, all);
   }
@@ -234,33 +237,34 @@ public record NodeState(
         has);
   }
 
-  /** After a process with this request has come. */
+  /** Returns the state after a task with this request arrives. */
   public NodeState withArrival(Resources request) {
     return withArrivals(request, 1);
   }
 
-  /** After so many processes with this request have come. */
+  /** Returns the state after {@code count} tasks with this request arrive. */
   public NodeState withArrivals(Resources request, int count) {
     double added = Loads.load(count * Loads.demand(request), cores, speed);
     return changed(load + added, running + count, request.times(count), -1);
   }
 
-  /** After a process with this request has left. */
+  /** Returns the state after a task with this request leaves. */
   public NodeState withDeparture(Resources request) {
     double without = load - Loads.load(Loads.demand(request), cores, speed);
     return changed(Math.max(0, without), Math.max(0, running - 1), request, 1);
   }
 
-  /** With so much less load and so much more free memory; only for comparing costs. */
+  /** Returns a copy with the given load and memory usage removed. Only for comparing costs. */
   NodeState without(double lessLoad, long memoryMb) {
     return withMemory(Math.max(0, load - lessLoad), memoryFreeMb + memoryMb, memoryPressure);
   }
 
   /**
-   * The same node with what is leaving already gone.
+   * Returns a copy in which departing tasks have already released their memory.
    *
-   * @param memoryMb so much more is free then
-   * @param pressureTells false: pressure, which looks back, can't show yet what that has brought
+   * @param memoryMb the memory that the tasks release
+   * @param pressureTells false to ignore memory pressure, a trailing average that does not reflect
+   *     the departures yet
    */
   public NodeState relieved(long memoryMb, boolean pressureTells) {
     return withMemory(load, memoryFreeMb + memoryMb, pressureTells ? memoryPressure : 0);

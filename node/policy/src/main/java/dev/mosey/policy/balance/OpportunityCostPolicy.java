@@ -9,38 +9,41 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The opportunity cost of processor and memory together, after Amir, Awerbuch, Barak, Borgstrom,
- * Keren: An opportunity cost approach for job assignment in a scalable computing cluster (2000). A
- * process goes where it raises the cost of all least; so a resource that is nearly used up is dear,
- * whichever it is, and a machine with idle cores and no memory attracts nobody.
+ * Balances by the combined opportunity cost of CPU and memory, following Amir, Awerbuch, Barak,
+ * Borgstrom, Keren: An opportunity cost approach for job assignment in a scalable computing cluster
+ * (2000). A task goes to the node where it adds the least total cost. Any nearly exhausted resource
+ * is expensive, so a machine with idle cores but no free memory attracts no tasks.
  *
- * <p>Memory costs n^u as there, n being the number of nodes. For the processor the authors use
- * n^(load / L) too, L being the highest load, since they bound the worst load. What users feel is
- * the slowness of each process, and its sum over a node's processes is convex by itself: therefore
- * the processor costs that sum. The simulator has both; this one wins by far ({@code mosim paper
- * opportunity-cost}).
+ * <p>As in the paper, memory costs n^u, where n is the number of nodes and u the utilization. The
+ * authors price the CPU at n^(load / L), where L is the highest load, because they bound the
+ * maximum load. Users care about the slowdown of each task, and the sum of slowdowns on a node is
+ * already convex, so this policy uses that sum instead. The simulator implements both, and the sum
+ * performs far better ({@code mosim paper opportunity-cost}).
  *
- * <p>A running process moves when the sum over all nodes becomes less by it, when the differential
- * is crossed as in {@link ThresholdPolicy}, and when the time it would gain exceeds the measured
- * cost of the move by the margin: the authors' greedy rule with a price on each move.
+ * <p>A running task migrates if that lowers the total cost, the differential is crossed as in
+ * {@link ThresholdPolicy}, and the gain exceeds the measured migration cost by the margin. This is
+ * the authors' greedy rule with a cost per migration.
  *
- * @param tunes thresholds in force
- * @param load whether it has lasted: the longer, the more a newcomer pays for slowing others
+ * @param tunes the current tunes
+ * @param load the load history; the longer load has persisted, the more a new task pays for slowing
+ *     down others
  */
 public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements BalancePolicy {
   /**
-   * Memory costs nothing worth mentioning until its last eighth, 1 there, and n when it is full:
-   * free memory gains nothing by staying free, but what does not fit slows everyone down at once.
+   * Shapes the memory cost: negligible below 7/8 utilization, 1 at that point, and n when memory is
+   * full. Unused memory has no value, but overcommitting slows down all tasks at once.
    */
   private static final double STEEPNESS = 8;
 
-  /** How many times slower a machine is taken to run whose memory does not suffice. */
+  /** The assumed slowdown factor of a machine that is out of memory. */
   private static final double SLOW_WITHOUT_MEMORY = 10;
 
-  /** Cost of one resource is bounded, so that sums stay finite: n^u of nobody is compared there. */
+  /**
+   * Caps the exponent so that sums of costs stay finite. Differences beyond the cap are irrelevant.
+   */
   private static final double USED_MOST = 32;
 
-  /** Where all load counts as lasting. */
+  /** Creates a policy that treats all load as sustained. */
   public OpportunityCostPolicy(Tunes tunes) {
     this(tunes, SustainedLoad.UNKNOWN);
   }
@@ -59,10 +62,10 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
   }
 
   /**
-   * What a process may do to a node that did not say how much memory it needs. By Markov's
-   * inequality at most usual / free of all need more than is free, and then the node is slow. The
-   * usual amount is what processes use on average, but no more than the share of one slot: what the
-   * machine uses for itself is counted among it.
+   * Returns the expected cost of a task that has no memory request. By Markov's inequality, the
+   * task exceeds the free memory and slows down the node with a probability of at most typical /
+   * free. The typical size is the average usage per task, capped at one slot's share because that
+   * average includes the operating system's memory.
    */
   private static double risk(NodeState node, PricingContext market) {
     if (node.memoryTotalMb() <= 0) {
@@ -89,10 +92,10 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
   }
 
   /**
-   * What one more process takes from all that compute there, itself included, in slownesses.
+   * Returns how much one more task adds to the sum of slowdowns on the node, including its own.
    *
-   * @param replaced the part of the others in whose place another comes when they end: whom it
-   *     slows down it slows for as long as nobody leaves
+   * @param replaced the fraction of the other tasks that are replaced when they finish; the new
+   *     task slows down the others only until one leaves without a replacement
    */
   private static double processor(NodeState node, double demand, double replaced) {
     double capacity = node.cores() * node.speed();
@@ -102,7 +105,7 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
     return demand * after + replaced * work * (after - before);
   }
 
-  /** What it takes of the memory. */
+  /** Returns the marginal cost of using the given amount of memory on the node. */
   private static double memory(NodeState node, double memoryMb, PricingContext market) {
     double total = node.memoryTotalMb();
     if (total <= 0) {
@@ -134,7 +137,7 @@ public record OpportunityCostPolicy(Tunes tunes, SustainedLoad load) implements 
     double slowHere = Loads.slowness(self.load(), self.speed()) + keptMemory;
     double slowThere =
         Loads.slowness(target.loadAfter(candidate.request()), target.speed()) + takenMemory;
-    // Scarce memory counts as slowness: nobody can tell how slow a node without memory will be.
+    // The memory cost stands in for the slowdown from a memory shortage, which cannot be predicted.
     return 1 - slowThere / slowHere;
   }
 }

@@ -3,25 +3,25 @@ package dev.mosey.policy.balance;
 import java.util.Collection;
 
 /**
- * What a price is relative to: all nodes that compete for the work, as far as they are known.
+ * A summary of the known nodes that compete for a task, used to scale prices.
  *
- * @param nodes how many, 1 or more
- * @param usualMemoryMb memory in use for each process, on average; 0 = not known
+ * @param nodes the number of nodes, at least 1
+ * @param usualMemoryMb the average memory usage per task, or 0 if unknown
  */
 public record PricingContext(int nodes, double usualMemoryMb) {
-  /** Checks the range. */
+  /** Checks that there is at least one node. */
   public PricingContext {
     if (nodes < 1) {
-      throw new IllegalArgumentException("a market needs a node");
+      throw new IllegalArgumentException("pricing needs at least one node");
     }
   }
 
-  /** Where nothing is known of memory. */
+  /** Creates a context in which memory usage is unknown. */
   public PricingContext(int nodes) {
     this(nodes, 0);
   }
 
-  /** Of these nodes. */
+  /** Summarizes the given nodes. */
   public static PricingContext of(Collection<NodeState> states) {
     double used = 0;
     long running = 0;

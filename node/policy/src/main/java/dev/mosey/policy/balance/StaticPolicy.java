@@ -12,10 +12,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Places and moves nothing: the baselines that moving must beat. By price it is {@code static}, by
- * chance {@code random}, by turn {@code round-robin}.
+ * Places tasks but never migrates them. Implements the baseline policies {@code static} (by price),
+ * {@code random} and {@code round-robin}.
  *
- * @param placing how it places
+ * @param placing how the host of a new task is selected
  */
 public record StaticPolicy(HostSelection placing) implements BalancePolicy {
   @Override

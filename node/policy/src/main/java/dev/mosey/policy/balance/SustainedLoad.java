@@ -3,26 +3,25 @@ package dev.mosey.policy.balance;
 import java.util.Collection;
 
 /**
- * How much of what is busy now has been busy for a while. Who comes to a busy node slows the others
- * there only until one of them ends, unless another comes in its place. Whether one will, nobody
- * knows; but load that has lasted goes on, and a burst into idle nodes ends by itself. Pure and
- * immutable.
+ * Estimates how much of the cluster's current load is sustained. A new task slows down the tasks on
+ * a busy node only until one of them finishes, unless another task replaces it. Sustained load is
+ * assumed to continue, whereas a burst on idle nodes drains by itself. Pure and immutable.
  *
- * @param usual decayed mean of the part of all computing power that was in use
- * @param present that part now
- * @param atMillis when it was seen last
+ * @param usual the moving average of the cluster's CPU utilization, as a fraction
+ * @param present the current utilization
+ * @param atMillis the time of the last sample
  */
 record SustainedLoad(double usual, double present, long atMillis) {
-  /** Nothing was seen: what there is counts as lasting. */
+  /** The state before the first sample, in which all load counts as sustained. */
   static final SustainedLoad UNKNOWN = new SustainedLoad(0, 0, Long.MIN_VALUE);
 
   /**
-   * Found with {@code mosim}: with less a burst into many unequal nodes is spread too far, with
-   * more load that goes on is spread too little at its beginning.
+   * Tuned with {@code mosim}. A smaller value spreads a burst too widely over heterogeneous nodes;
+   * a larger one spreads sustained load too little at first.
    */
   private static final double DECAY_MILLIS = 30_000;
 
-  /** These are all nodes now; times never go back. */
+  /** Returns a copy updated with the current state of all nodes. Timestamps must not decrease. */
   SustainedLoad seen(Collection<NodeState> nodes, long nowMillis) {
     double all = 0;
     double busy = 0;
@@ -32,7 +31,7 @@ record SustainedLoad(double usual, double present, long atMillis) {
       busy += Math.min(1, node.presentLoad() * node.speed()) * power;
     }
     if (all == 0) {
-      return this; // nobody is known yet
+      return this; // No node is known yet.
     }
     double now = busy / all;
     if (atMillis == UNKNOWN.atMillis) {
@@ -43,8 +42,8 @@ record SustainedLoad(double usual, double present, long atMillis) {
   }
 
   /**
-   * Of those who end where it is busy, the part in whose place another comes: all of them when the
-   * load has lasted, half of them when all of it has just begun and nobody can tell.
+   * Returns the fraction of finishing tasks that are expected to be replaced: 1 under sustained
+   * load, and 0.5 if all load has only just appeared.
    */
   double replaced() {
     return present <= usual ? 1 : (1 + usual / present) / 2;

@@ -8,24 +8,24 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * MOSIX's rule with a price on it. A process leaves when the target, after its arrival, would still
- * be less loaded than this node by the differential, counted in loads that one more process adds
- * there (MOSIX's stability factor of 130 % is a differential of 0.3); and when the time it would
- * gain exceeds what the move costs it by the margin. After such a move the way back is closed: the
- * target's load is under what this node's was, so the same rule refuses the reverse.
+ * MOSIX's threshold rule, extended with a migration cost. A task migrates if the target would still
+ * be less loaded than this node by the differential after the arrival, and the gain exceeds the
+ * cost by the margin. The differential is measured in units of the load that one task adds to the
+ * target; MOSIX's stability factor of 130 % equals a differential of 0.3. Tasks do not bounce back,
+ * because the target's new load is below this node's previous load.
  *
- * <p>Predicted gain: remaining time (see {@link Candidate#remainingSeconds}) x (1 - slowness there
- * / slowness here), where slowness is the seconds needed for one second's work. So nothing moves
- * between two nodes with cores to spare and of one speed, however their loads differ.
+ * <p>The predicted gain is the remaining time (see {@link Candidate#remainingSeconds}) x (1 -
+ * target slowdown / source slowdown), where slowdown is the time needed for one second of work.
+ * Tasks therefore never migrate between equally fast nodes that both have idle cores.
  *
- * <p>Against herds: where several nodes see the same room, each sends on average its part of it, to
- * targets drawn by their room; where only this node sends, it fills the best target first.
+ * <p>When several nodes compete for the same free capacity, each sends its share on average, to
+ * random targets weighted by headroom. A sole sender fills the best target first.
  *
- * <p>Memory goes before load: with less than {@code memory-low} free, processes leave until {@code
- * memory-high} is reached, whatever the loads and the gain, for nodes that stay above {@code
- * memory-low} themselves.
+ * <p>Memory takes precedence over load. When free memory is below {@code memory-low}, tasks migrate
+ * regardless of load and gain until it reaches {@code memory-high}. Their targets must remain above
+ * {@code memory-low}.
  *
- * @param tunes thresholds in force
+ * @param tunes the current tunes
  */
 public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
   @Override
@@ -48,7 +48,7 @@ public record ThresholdPolicy(Tunes tunes) implements BalancePolicy {
     return BalanceRound.prospects(tunes, ThresholdPolicy::gain, situation);
   }
 
-  /** The part of its remaining time that a process would save there. */
+  /** Returns the fraction of its remaining time that the task would save on the target. */
   static double gain(NodeState self, Candidate candidate, NodeState target, PricingContext market) {
     double here = Loads.slowness(self.load(), self.speed());
     double there = Loads.slowness(target.loadAfter(candidate.request()), target.speed());

@@ -1,5 +1,5 @@
 /**
- * Which process leaves this node, for where, and why the others stay. One interface decides about
- * places and moves, so that both follow one idea of cost. Pure.
+ * Decides which tasks migrate to which nodes, and explains why the others stay. Placement and
+ * migration share one interface, so that they use the same cost model. All code is pure.
  */
 package dev.mosey.policy.balance;

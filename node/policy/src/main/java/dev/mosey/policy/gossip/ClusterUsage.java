@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a node knows at one moment of the use at all homes.
+ * A node's snapshot of the fair-share usage at all homes.
  *
- * @param users core-seconds by user over all homes, older ones counting less
- * @param homes what each home has told
+ * @param users the decayed core-seconds by user, summed over all homes
+ * @param homes the latest usage report of each home
  */
 public record ClusterUsage(Map<String, Double> users, Map<NodeName, HomeUse> homes) {
-  /** What has begun counts at once as if it had run for some seconds: the next is another's. */
+  /** The run time charged as soon as a task starts, so that the next slot goes to another user. */
   public static final double BEGUN_SECONDS = 2;
 
-  /** Nothing known. */
+  /** An empty snapshot. */
   public static final ClusterUsage NONE = new ClusterUsage(Map.of(), Map.of());
 
   /** Copies the maps. */
@@ -27,14 +27,15 @@ public record ClusterUsage(Map<String, Double> users, Map<NodeName, HomeUse> hom
     homes = Map.copyOf(homes);
   }
 
-  /** What a user has used; nothing if the user is null or not known. */
+  /** Returns the user's usage in core-seconds, or 0 if the user is null or unknown. */
   public double of(String user) {
     return user == null ? 0 : users.getOrDefault(user, 0.0);
   }
 
   /**
-   * What would start next at the home of a report; null when all that waits there is held back. A
-   * home that has not told it is taken to serve the one of its users who has used least.
+   * Returns the job that the reporting home would start next, or null if no pending task is
+   * eligible. A home that has not published its next job is assumed to serve its user with the
+   * lowest usage.
    */
   public NextJob next(LoadReport report) {
     if (report.waiting() == 0 || report.headAgeMillis() == 0) {

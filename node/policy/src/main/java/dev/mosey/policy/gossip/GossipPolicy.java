@@ -8,21 +8,21 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Whom a node tells next, and what: randomized push, one message a step.
+ * Selects the recipient and contents of gossip messages: randomized push, one message per step.
  *
- * @param averageAgeSteps wanted average age of what a node knows, in steps; with the number of
- *     nodes it gives the size of the window
- * @param windowMin fewest reports in a message (if so many are known), 1 or more
- * @param windowMax most reports in a message, so that it stays within its size
+ * @param averageAgeSteps the target average age of reports, in steps; determines the window size
+ *     together with the cluster size
+ * @param windowMin the minimum number of reports per message if enough are known, at least 1
+ * @param windowMax the maximum number of reports per message, which bounds the message size
  */
 public record GossipPolicy(double averageAgeSteps, int windowMin, int windowMax) {
-  /**
-   * The fewest among which suspects get their share: with fewer nodes alive a suspect is still told
-   * every fifth step at most.
-   */
+  /** Even in a small cluster, suspects are considered only once in this many steps on average. */
   private static final int SUSPECT_SHARE_MIN = 5;
 
-  /** Up to so many living others, none is told twice in a row, so that all hear within moments. */
+  /**
+   * With up to this many live peers, no peer is selected twice in a row, so that updates reach all
+   * of them quickly.
+   */
   private static final int FEW = 4;
 
   /** Checks the ranges. */
@@ -39,13 +39,13 @@ public record GossipPolicy(double averageAgeSteps, int windowMin, int windowMax)
   }
 
   /**
-   * The node to tell in this step, or null when there is none. Uniform over those that answer;
-   * suspects get one step in as many as nodes are alive, so that over the whole cluster they cost
-   * about one message a step and are found again when they come back.
+   * Returns the recipient for this step, or null if there are no peers. Selects uniformly among the
+   * N live peers, and includes suspects in one of N steps. Suspects thus cost the whole cluster
+   * about one message per step, and are rediscovered when they return.
    *
-   * @param last who was told in the step before, or null
-   * @param alive the other nodes that answer
-   * @param suspects the other members that do not
+   * @param last the previous recipient, or null
+   * @param alive the reachable peers
+   * @param suspects the unreachable members
    */
   public NodeName next(
       NodeName last, List<NodeName> alive, List<NodeName> suspects, RandomGenerator random) {
@@ -64,18 +64,18 @@ public record GossipPolicy(double averageAgeSteps, int windowMin, int windowMax)
     return drawn < alive.size() ? alive.get(drawn) : suspects.get(drawn - alive.size());
   }
 
-  /** How many reports a message carries in a cluster of so many nodes, this one counted. */
+  /** Returns the number of reports per message for the given cluster size, including this node. */
   public int windowSize(int nodes) {
     int wanted = GossipFormulas.windowFor(averageAgeSteps, Math.max(1, nodes));
     return Math.clamp(wanted, windowMin, windowMax);
   }
 
-  /** The window to send: the own report first, then what is urgent, then the freshest. */
+  /** Returns the reports to send: this node's report, then urgent reports, then the freshest. */
   public List<LoadReport> window(LoadTable table, NodeName self, int nodes, long nowMillis) {
     return windowOf(table, self, nowMillis, windowSize(nodes));
   }
 
-  /** The same with a size that was asked for before: {@link #windowSize}. */
+  /** Returns the reports to send for a precomputed {@link #windowSize}. */
   public static List<LoadReport> windowOf(
       LoadTable table, NodeName self, long nowMillis, int most) {
     LoadReport own = table.get(self, nowMillis);

@@ -15,9 +15,14 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** What a node knows of the use at each home, and which of it travels. Not for several threads. */
+/**
+ * Stores the latest fair-share usage of each home and selects the entries to gossip. Not
+ * thread-safe.
+ */
 public final class UsageTable {
-  /** Bytes of it in one message, about: the loads need the rest. */
+  /**
+   * The approximate budget for usage data in one message. Load reports need the remaining space.
+   */
   private static final int BYTES_MAX = 8 * 1024;
 
   private static final int ENTRY_BYTES = 24;
@@ -27,16 +32,16 @@ public final class UsageTable {
   private final Map<NodeName, HomeUse> known = new HashMap<>();
   private boolean changed;
 
-  /** Null when it has to be added up anew. */
+  /** The cached totals, or null if they must be recomputed. */
   private ClusterUsage all;
 
-  /** Nothing known. */
+  /** Creates an empty table. */
   public UsageTable(HostId self) {
     this.self = self;
     known.put(self.node(), new HomeUse(self, 0, Map.of(), Map.of()));
   }
 
-  /** What this node's home says of itself. */
+  /** Updates the usage and per-user loads of the local home. */
   public void own(Map<String, Double> users, Map<String, UserLoad> loads) {
     HomeUse last = known.get(self.node());
     if (!last.users().equals(users) || !last.loads().equals(loads)) {
@@ -45,14 +50,14 @@ public final class UsageTable {
     }
   }
 
-  /** What would start next at this node's home, or null. */
+  /** Sets the job that the local home would start next; null means none. */
   public void own(NextJob next) {
     HomeUse last = known.get(self.node());
     known.put(self.node(), new HomeUse(self, last.seq() + 1, last.users(), last.loads(), next));
     all = null;
   }
 
-  /** What another has heard; older news than is known change nothing. */
+  /** Merges an entry received by gossip, unless the stored entry is at least as new. */
   public void merge(HomeUse heard) {
     NodeName home = heard.home().node();
     HomeUse last = known.get(home);
@@ -67,13 +72,13 @@ public final class UsageTable {
     }
   }
 
-  /** Forgets homes that are not wanted. */
+  /** Removes the remote homes that do not match the predicate. */
   public void retain(Predicate<NodeName> wanted) {
     changed |= known.keySet().removeIf(home -> !home.equals(self.node()) && !wanted.test(home));
     all = null;
   }
 
-  /** What to send in one message: the own first, of the others some by chance. */
+  /** Returns the entries for one message: the local entry, then a random sample of the others. */
   public List<HomeUse> window(RandomGenerator random) {
     List<HomeUse> others = new ArrayList<>(known.values());
     HomeUse own = known.get(self.node());
@@ -105,14 +110,14 @@ public final class UsageTable {
     return bytes;
   }
 
-  /** Whether the others have used something else since this was last asked. */
+  /** Returns whether any remote entry has changed since the last call. */
   public boolean takeChanged() {
     boolean was = changed;
     changed = false;
     return was;
   }
 
-  /** What the jobs of users have and want at all other homes. */
+  /** Returns each user's running and pending work, summed over all other homes. */
   public Map<String, UserLoad> loadsElsewhere() {
     Map<String, UserLoad> sum = new TreeMap<>();
     for (HomeUse use : known.values()) {
@@ -123,7 +128,7 @@ public final class UsageTable {
     return sum;
   }
 
-  /** What users have used at all other homes. */
+  /** Returns each user's usage, summed over all other homes. */
   public Map<String, Double> elsewhere() {
     Map<String, Double> sum = new TreeMap<>();
     for (HomeUse use : known.values()) {
@@ -134,7 +139,7 @@ public final class UsageTable {
     return sum;
   }
 
-  /** The use at all homes, the own one too. */
+  /** Returns the usage at all homes, including the local one. */
   public ClusterUsage all() {
     if (all == null) {
       Map<String, Double> sum = elsewhere();

@@ -1,2 +1,4 @@
-/** Whom a node tells next and what, with the formulas that measured ages must follow. Pure. */
+/**
+ * Selects gossip recipients and contents, and predicts the resulting report ages. All code is pure.
+ */
 package dev.mosey.policy.gossip;

@@ -5,21 +5,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How busy the cluster was in the last hours, as one node has heard of it: a ring of points, the
- * oldest gives way. Not safe for several threads.
+ * A ring buffer of the cluster's load over the last hours, as observed by one node. Not
+ * thread-safe.
  */
 public final class LoadHistory {
-  /** Whoever was last heard of longer ago is not counted. */
+  /** Reports older than this are not counted. */
   private static final long HEARD_WITHIN_MILLIS = 60_000;
 
   /**
-   * The points as columns, oldest first.
+   * The history in columnar form, oldest first.
    *
-   * @param at when, in seconds since 1970
-   * @param load of all cores together; 1.0 = every core is busy once
-   * @param running processes
-   * @param waiting tasks in the queues of all homes
-   * @param nodes how many were heard of
+   * @param at the sample times in epoch seconds
+   * @param load the cluster-wide load; 1.0 means one runnable process per core
+   * @param running the number of running tasks
+   * @param waiting the number of pending tasks at all homes
+   * @param nodes the number of nodes with a recent report
    */
   public record Columns(
       List<Long> at,
@@ -28,23 +28,23 @@ public final class LoadHistory {
       List<Long> waiting,
       List<Integer> nodes) {}
 
-  /** One moment of all columns. */
+  /** One sample of the cluster's load. */
   public record Point(long atSeconds, double load, long running, long waiting, int nodes) {}
 
   private final Point[] ring;
   private long taken;
 
-  /** An empty ring for so many points. */
+  /** Creates an empty history that holds up to {@code capacity} points. */
   public LoadHistory(int capacity) {
     this.ring = new Point[capacity];
   }
 
-  /** Takes a point that was there before. */
+  /** Appends a previously recorded point. */
   public void add(Point point) {
     ring[(int) (taken++ % ring.length)] = point;
   }
 
-  /** Takes a point and returns it: the sums of what these nodes said last. */
+  /** Aggregates the nodes' latest reports into a point, then appends and returns it. */
   public Point add(long atMillis, List<LoadReport> reports) {
     double busy = 0;
     double power = 0;
@@ -67,7 +67,7 @@ public final class LoadHistory {
     return point;
   }
 
-  /** What there is. */
+  /** Returns all stored points in columnar form. */
   public Columns columns() {
     Columns columns =
         new Columns(

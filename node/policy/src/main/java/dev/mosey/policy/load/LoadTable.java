@@ -12,9 +12,9 @@ import java.util.SequencedMap;
 import java.util.function.Predicate;
 
 /**
- * What one node knows of the loads of all: the freshest report of each node, bounded and packed in
- * arrays (about 200 bytes a node). Times are the reader's monotonic milliseconds; a report's age is
- * the age it came with plus the time it was kept. Not for several threads.
+ * Stores the latest load report of each node. The table is bounded and packed into arrays (about
+ * 200 bytes per node). Times are local monotonic milliseconds, and a report's age is its age on
+ * arrival plus the time since then. Not thread-safe.
  */
 public final class LoadTable {
   private static final int FIRST_ROWS = 16;
@@ -24,7 +24,7 @@ public final class LoadTable {
   private final NameIndex index = new NameIndex();
   private int size;
 
-  /** How many tasks waited at nodes that were forgotten since; bounded as the table is. */
+  /** The last pending task count of each removed node. Bounded by the table's capacity. */
   private final SequencedMap<NodeName, Long> left = new LinkedHashMap<>();
 
   private HostId[] hosts = new HostId[FIRST_ROWS];
@@ -33,13 +33,16 @@ public final class LoadTable {
   private String[] machines = new String[FIRST_ROWS];
   private byte[] urgent = new byte[FIRST_ROWS];
 
-  /** When each was taken; a column of its own, since every window looks at all of them. */
+  /** The sample time of each report. A separate array, because every window scans all of them. */
   private long[] sampled = new long[FIRST_ROWS];
 
-  /** Scratch of {@link #window}: urgency and age above, row below, so that one number orders. */
+  /**
+   * Scratch space for {@link #window}. Each key has urgency and age in the high bits and the row in
+   * the low bits.
+   */
   private long[] order = new long[FIRST_ROWS];
 
-  /** Columns of whole numbers, one after the other in each row. */
+  /** The integer columns, in row-major order. */
   private long[] longs = new long[FIRST_ROWS * LONGS];
 
   private double[] doubles = new double[FIRST_ROWS * DOUBLES];
@@ -65,11 +68,10 @@ public final class LoadTable {
   private static final int DOUBLES = 6;
 
   /**
-   * An empty table.
+   * Creates an empty table.
    *
-   * @param capacity most nodes it holds, 1 or more; beyond it the one heard of longest ago gives
-   *     way
-   * @param urgentRepeats how often a report that changed its mode goes before fresher ones, 0-127
+   * @param capacity the maximum number of nodes, at least 1; the oldest report is evicted first
+   * @param urgentRepeats the number of windows in which a mode change takes priority, 0-127
    */
   public LoadTable(int capacity, int urgentRepeats) {
     if (capacity < 1 || urgentRepeats < 0 || urgentRepeats > Byte.MAX_VALUE) {
@@ -83,15 +85,15 @@ public final class LoadTable {
     this.urgentRepeats = urgentRepeats;
   }
 
-  /** How many nodes it knows. */
+  /** Returns the number of nodes in the table. */
   public int size() {
     return size;
   }
 
   /**
-   * Takes a report unless it knows a fresher one: a later session wins, then the higher number.
+   * Stores a report if it is newer than the stored one, by session and then sequence number.
    *
-   * @return whether it was news
+   * @return true if the report was stored
    */
   public boolean merge(LoadReport report, long nowMillis) {
     int row = index.find(report.host().node());
@@ -123,19 +125,19 @@ public final class LoadTable {
         : report.seq() > longs[row * LONGS + SEQ];
   }
 
-  /** The freshest report of a node with its age now, or null when the node is unknown. */
+  /** Returns the node's latest report with its current age, or null if the node is unknown. */
   public LoadReport get(NodeName name, long nowMillis) {
     int row = index.find(name);
     return row < 0 ? null : read(row, nowMillis);
   }
 
-  /** For how long this node has been known in its present session; 0 when it is unknown. */
+  /** Returns how long the node has been known in its current session, or 0 if it is unknown. */
   public long knownMillis(NodeName name, long nowMillis) {
     int row = index.find(name);
     return row < 0 ? 0 : nowMillis - longs[row * LONGS + KNOWN];
   }
 
-  /** All reports with their ages now, in no particular order. */
+  /** Returns all reports with their current ages, in no particular order. */
   public List<LoadReport> all(long nowMillis) {
     List<LoadReport> all = new ArrayList<>(size);
     for (int row = 0; row < size; row++) {
@@ -144,14 +146,14 @@ public final class LoadTable {
     return all;
   }
 
-  /** Takes one report, and for how long its node has been known in its present session. */
+  /** A callback for iterating over the reports. */
   @FunctionalInterface
   public interface Reader {
-    /** The report has its age now. */
+    /** Receives a report with its current age, and how long the node's session has been known. */
     void read(LoadReport report, long knownMillis);
   }
 
-  /** Reads all reports that are at most so old, in no particular order. */
+  /** Visits all reports up to the given age, in no particular order. */
   public void forEach(long ageMaxMillis, long nowMillis, Reader reader) {
     for (int row = 0; row < size; row++) {
       if (nowMillis - sampled[row] <= ageMaxMillis) {
@@ -161,14 +163,15 @@ public final class LoadTable {
   }
 
   /**
-   * How many tasks waited at a home when it was last heard of, be it forgotten since; 0 = unknown.
+   * Returns the last reported number of pending tasks at a home, even a removed one, or 0 if
+   * unknown.
    */
   public long waitingAt(NodeName home) {
     int row = index.find(home);
     return row < 0 ? left.getOrDefault(home, 0L) : longs[row * LONGS + WAITING];
   }
 
-  /** Reports at most so old of nodes where something waits, in no particular order. */
+  /** Returns the reports up to the given age that show pending tasks, in no particular order. */
   public List<LoadReport> waiting(long ageMaxMillis, long nowMillis) {
     List<LoadReport> waiting = new ArrayList<>(0);
     for (int row = 0; row < size; row++) {
@@ -180,9 +183,8 @@ public final class LoadTable {
   }
 
   /**
-   * The least load that any of them but one, however old its report, would have with so much more
-   * demand; infinite when there is none. Without building a report, so that it costs next to
-   * nothing.
+   * Returns the lowest load that any node other than {@code except} would have with the additional
+   * demand, or infinity if there is no such node. Ignores report age and allocates nothing.
    */
   public double leastLoadAfter(NodeName except, double demand) {
     int own = index.find(except);
@@ -201,8 +203,8 @@ public final class LoadTable {
   }
 
   /**
-   * Forgets nodes that are not wanted, for instance because they are members no longer; all but
-   * {@link #waitingAt}.
+   * Removes the nodes that do not match the predicate, such as former members. Their pending task
+   * counts remain available from {@link #waitingAt}.
    */
   public void retain(Predicate<NodeName> wanted) {
     for (int row = size - 1; row >= 0; row--) {
@@ -217,10 +219,10 @@ public final class LoadTable {
   }
 
   /**
-   * The next window to send: what is urgent first, whatever its age, then the freshest. Counts the
-   * sending of what is urgent.
+   * Returns the next gossip window: urgent reports regardless of age, then the freshest. Uses up
+   * one repeat of each urgent report returned.
    *
-   * @param most how many reports at most
+   * @param most the maximum number of reports
    */
   public List<LoadReport> window(int most, long nowMillis) {
     if (order.length < size) {
@@ -242,7 +244,7 @@ public final class LoadTable {
     return window;
   }
 
-  /** The mean age of all that it knows, in milliseconds; 0 when empty. */
+  /** Returns the mean age of the reports, or 0 if the table is empty. */
   public double averageAgeMillis(long nowMillis) {
     double sum = 0;
     for (int row = 0; row < size; row++) {
@@ -251,7 +253,7 @@ public final class LoadTable {
     return size == 0 ? 0 : sum / size;
   }
 
-  /** The greatest age of all that it knows, in milliseconds; 0 when empty. */
+  /** Returns the age of the oldest report, or 0 if the table is empty. */
   public long maximalAgeMillis(long nowMillis) {
     long greatest = 0;
     for (int row = 0; row < size; row++) {

@@ -3,34 +3,34 @@ package dev.mosey.policy.load;
 import dev.mosey.protocol.job.Resources;
 
 /**
- * The arithmetic of load: demand for CPU over capacity, runnable work / (cores x speed). 1.0 means
- * that every core is busy once.
+ * Load arithmetic. Load is CPU demand divided by capacity: runnable work / (cores x speed). A load
+ * of 1.0 means one runnable process per standard core.
  */
 public final class Loads {
-  /** What a process needs that did not say: one core. */
+  /** The CPU demand, in cores, of a task that requests none. */
   public static final double USUAL_DEMAND = 1.0;
 
   private Loads() {}
 
-  /** How many cores a process with this request keeps busy. */
+  /** Returns the number of cores that a task with this request keeps busy. */
   public static double demand(Resources request) {
     double cores = request.cores();
     return cores > 0 ? cores : USUAL_DEMAND;
   }
 
-  /** Load of so much demand, in cores, on a node; cores and speed above 0. */
+  /** Converts a demand in cores to load. The core count and speed must be positive. */
   public static double load(double demand, double cores, double speed) {
     return demand / (cores * speed);
   }
 
-  /** The load after more demand has arrived, as in MOSIX's search for the best node. */
+  /** Returns the load after adding the demand, as in MOSIX's best-node search. */
   public static double afterArrival(double load, double demand, double cores, double speed) {
     return load + load(demand, cores, speed);
   }
 
   /**
-   * How many seconds a process needs there for one second's work on a free standard core: with a
-   * core of its own 1/speed, and as much as the load says when cores are shared.
+   * Returns the seconds needed for work that takes one second on an idle standard core: 1 / speed
+   * on a dedicated core, or the load if cores are shared.
    */
   public static double slowness(double load, double speed) {
     return Math.max(load, 1 / speed);

@@ -1,26 +1,24 @@
 package dev.mosey.policy.load;
 
 /**
- * What part of its machine a node may count as its own, and how much of the machine's run queue is
- * other people's work.
+ * Computes a node's share of its machine and the external (non-Mosey) part of the run queue.
  *
- * <p>Several nodes may share one machine (a trial on a laptop, containers on one kernel). All of
- * them see the same run queue, with each other's bodies in it. If each took the others' bodies for
- * foreign work, all would show the same load and nothing would ever move. Therefore: the cores are
- * split evenly among the nodes of a machine (unless a limit of the container's own gives a node
- * less); the bodies of all nodes of the machine are subtracted from the run queue; and what remains
- * is foreign and presses equally on every core, so that the load it adds is the same for all of
- * them. Whoever compares two nodes of one machine leaves that part out of both.
+ * <p>Several nodes may share a machine, for example in containers or in a trial on a laptop. They
+ * see the same run queue, which includes each other's workloads. If those counted as external load,
+ * all nodes would report the same load and nothing would migrate. The cores are therefore split
+ * evenly among the nodes, unless a container limit applies. The workloads of all nodes are
+ * subtracted from the run queue, and the remainder is external load that is spread over all cores.
+ * This load is equal for the nodes of one machine, so it cancels out when they are compared.
  */
 public final class MachineShare {
   private MachineShare() {}
 
   /**
-   * The cores a node counts as its own, at least 1.
+   * Returns the node's share of the cores, at least 1.
    *
-   * @param machineCores of the machine
-   * @param limitCores what a quota or a set of cores leaves to this node; 0 or less = no limit
-   * @param nodes how many nodes share the machine, this one counted; 1 or more
+   * @param machineCores the machine's total cores
+   * @param limitCores the node's CPU quota or cpuset size; 0 or less means no limit
+   * @param nodes the number of nodes on the machine, including this one
    */
   public static int cores(int machineCores, double limitCores, int nodes) {
     if (limitCores > 0 && limitCores < machineCores) {
@@ -30,17 +28,17 @@ public final class MachineShare {
   }
 
   /**
-   * Other people's runnable work on the machine, in cores, 0 or more.
+   * Returns the CPU demand of non-Mosey processes in cores, 0 or more.
    *
-   * @param runnable length of the machine's run queue, what runs included, the sampling thread not
-   * @param own demand of this node's bodies
-   * @param siblings demand of the bodies of the other nodes of this machine
+   * @param runnable the run queue length, including running threads but not the sampling thread
+   * @param own the demand of this node's workloads
+   * @param siblings the demand of the workloads of the other nodes on this machine
    */
   public static double foreign(double runnable, double own, double siblings) {
     return Math.max(0, runnable - own - siblings);
   }
 
-  /** The load that so much foreign work adds on every node of the machine. */
+  /** Returns the load that the external demand adds to every node on the machine. */
   public static double foreignLoad(double foreign, int machineCores, double speed) {
     return Loads.load(foreign, Math.max(1, machineCores), speed);
   }

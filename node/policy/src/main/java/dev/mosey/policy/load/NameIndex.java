@@ -3,9 +3,8 @@ package dev.mosey.policy.load;
 import dev.mosey.protocol.id.NodeName;
 
 /**
- * From a name to the number of its row: open addressing with linear probing, half empty. Hash and
- * row are in one number, so that one look at memory finds a row, and hardly any name is looked at
- * that is not the right one.
+ * Maps node names to row numbers, using linear probing and a load factor of at most 0.5. Hash and
+ * row share one long, so a probe takes one memory access and rarely compares the wrong name.
  */
 final class NameIndex {
   private static final int FIRST_SLOTS = 64;
@@ -14,7 +13,7 @@ final class NameIndex {
 
   private NodeName[] keys = new NodeName[FIRST_SLOTS];
 
-  /** Hash above, row + 1 below. */
+  /** Each slot holds the hash in the high 32 bits and row + 1 in the low 32 bits. */
   private long[] slots = new long[FIRST_SLOTS];
 
   private int used;
@@ -43,7 +42,7 @@ final class NameIndex {
       return;
     }
     used--;
-    // Close the gap, or what lies behind it could not be found any more.
+    // Shift later entries back into the gap, or probing would no longer find them.
     int mask = keys.length - 1;
     int next = hole;
     while (true) {
@@ -72,7 +71,9 @@ final class NameIndex {
     return slot;
   }
 
-  /** Mostly it is the very same object, and need not be read. */
+  /**
+   * Compares identity first: equal names are usually the same object, which saves a dereference.
+   */
   @SuppressWarnings("ReferenceEquality")
   private static boolean same(NodeName one, NodeName other) {
     return one == other || one.equals(other);

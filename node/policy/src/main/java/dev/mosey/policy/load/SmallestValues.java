@@ -2,15 +2,17 @@ package dev.mosey.policy.load;
 
 import java.util.Arrays;
 
-/** The smallest of many numbers, without sorting the rest: a window of 16 out of 10,000. */
+/**
+ * A partial sort based on quickselect, for example to select a window of 16 out of 10,000 reports.
+ */
 final class SmallestValues {
   private SmallestValues() {}
 
   /**
-   * Brings the smallest to the front, in order; what is behind them is in no order.
+   * Moves the smallest values to the front in ascending order and leaves the rest unordered.
    *
-   * @param values of which the first {@code size} count
-   * @param most how many are wanted, 0 to {@code size}
+   * @param values the array, of which only the first {@code size} elements are used
+   * @param most the number of values to select, from 0 to {@code size}
    */
   static void first(long[] values, int size, int most) {
     int low = 0;
@@ -28,7 +30,7 @@ final class SmallestValues {
     Arrays.sort(values, 0, most);
   }
 
-  /** Hoare's: afterwards nothing up to the returned place is greater than anything behind it. */
+  /** Hoare partition: no value up to the returned index is greater than any value after it. */
   private static int partition(long[] values, int low, int high) {
     long pivot = values[low + high >>> 1];
     int left = low - 1;

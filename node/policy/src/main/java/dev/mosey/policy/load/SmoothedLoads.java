@@ -1,30 +1,32 @@
 package dev.mosey.policy.load;
 
 /**
- * The two loads of a node, from one sample a second, as MOSIX had them (the formulas are those
- * published with Kerrighed's MOSIX probe). Their difference is the hysteresis: a node
- * underestimates its own reasons to send and overestimates how busy others will find it, so that
- * nothing moves for a passing peak.
+ * A node's internal and exported load, smoothed from one sample per second as in MOSIX (using the
+ * formulas published with Kerrighed's MOSIX probe). The difference provides hysteresis: a node
+ * underestimates its load when sending tasks and overstates it to peers, so that short spikes cause
+ * no migrations.
  *
- * @param own what the node uses about itself: rises slowly (by 3/8 of the distance), falls at once
- * @param exported what it tells others: rises at once, falls slowly (by 1/8 of the distance)
+ * @param own the load for the node's own decisions; rises by 3/8 of the gap per sample and falls
+ *     immediately
+ * @param exported the load reported to peers; rises immediately and falls by 1/8 of the gap per
+ *     sample
  */
 public record SmoothedLoads(double own, double exported) {
-  /** An idle node. */
+  /** The loads of an idle node. */
   public static final SmoothedLoads NONE = new SmoothedLoads(0, 0);
 
   /**
-   * When the node's own processes have changed, which it knows exactly: no lag where they may count
-   * at once. And none at all when nothing is left: who has nothing to do can't be taken for busier
-   * than others will find it, and every second in which nobody knows is lost.
+   * Applies a change in the node's own tasks, which is known exactly, without waiting for a sample.
+   * Each load changes only in its unsmoothed direction. If the node is now idle, both drop to zero,
+   * because any delay in advertising idle capacity wastes it.
    *
-   * @param now the load of what runs now, 0 or more
+   * @param now the load of the tasks that run now, 0 or more
    */
   public SmoothedLoads atOnce(double now) {
     return now == 0 ? NONE : new SmoothedLoads(Math.min(own, now), Math.max(exported, now));
   }
 
-  /** After one more sample, 0 or more. */
+  /** Returns the loads after one more non-negative sample. */
   public SmoothedLoads next(double sample) {
     return new SmoothedLoads(
         sample > own ? (5 * own + 3 * sample) / 8 : sample,

@@ -4,33 +4,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a process has used in the course of time, in bounded room: when there are too many points
- * every other one goes, and from then on only every other one is taken. Not safe for several
- * threads.
+ * Records a task's CPU and memory usage over time in bounded space. When the history is full, every
+ * other point is dropped and the sampling rate is halved. Not thread-safe.
  */
 public final class UsageHistory {
   private static final int POINTS_MOST = 128;
 
-  /** However many ask. */
+  /** The minimum interval between points, however often clients query the usage. */
   private static final long CLOSEST_MILLIS = 1_000;
 
   /**
-   * The points as columns, oldest first.
+   * The history in columnar form, oldest first.
    *
-   * @param at when, in seconds since 1970
-   * @param cpuSeconds processor time until then
-   * @param rssBytes memory at that time
+   * @param at the sample times in epoch seconds
+   * @param cpuSeconds the cumulative CPU time
+   * @param rssBytes the resident memory
    */
   public record Columns(List<Long> at, List<Double> cpuSeconds, List<Long> rssBytes) {}
 
-  /** What there was at a moment. */
+  /** One usage sample. */
   public record Point(long atMillis, long cpuMillis, long rssBytes) {}
 
   /**
-   * All of it, to go on from.
+   * A snapshot from which the history can be restored.
    *
-   * @param every of so many points one is taken now
-   * @param points oldest first
+   * @param every the sampling stride: one in this many samples is recorded
+   * @param points the recorded points, oldest first
    */
   public record State(int every, List<Point> points) {}
 
@@ -38,23 +37,23 @@ public final class UsageHistory {
   private int taken;
   private int every;
 
-  /** Without a point. */
+  /** Creates an empty history. */
   public UsageHistory() {
     this(new State(1, List.of()));
   }
 
-  /** As it was. */
+  /** Restores a history from a snapshot. */
   public UsageHistory(State before) {
     points = new ArrayList<>(before.points());
     every = Math.max(1, before.every());
   }
 
-  /** As it is now. */
+  /** Returns a snapshot of the history. */
   public State state() {
     return new State(every, List.copyOf(points));
   }
 
-  /** Takes a point, or passes it over. */
+  /** Records a sample, unless the minimum interval or the sampling stride excludes it. */
   public void add(long atMillis, long cpuMillis, long rssBytes) {
     boolean soon = !points.isEmpty() && atMillis - points.getLast().atMillis() < CLOSEST_MILLIS;
     if (soon || taken++ % every != 0) {
@@ -72,7 +71,7 @@ public final class UsageHistory {
     }
   }
 
-  /** What there is. */
+  /** Returns all points in columnar form. */
   public Columns columns() {
     return new Columns(
         points.stream().map(point -> point.atMillis() / 1000).toList(),

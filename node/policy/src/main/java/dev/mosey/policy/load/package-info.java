@@ -1,2 +1,2 @@
-/** What a node's load is, and the bounded table of the loads of all. Pure. */
+/** The definition of load, and the bounded table of all nodes' load reports. All code is pure. */
 package dev.mosey.policy.load;

@@ -7,21 +7,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Nodes whose names differ in the number at their end, like {@code lab1..lab38}; or one node.
+ * A range of node names with a numeric suffix, such as {@code lab1..lab38}, or a single node.
  *
- * @param prefix before the number; the whole name of a single node
- * @param from first number; -1 = a single node
- * @param to last number
- * @param width so many digits at least, with zeros before them
+ * @param prefix the text before the number, or the whole name of a single node
+ * @param from the first number, or -1 for a single node
+ * @param to the last number, inclusive
+ * @param width the width to which numbers are zero-padded
  */
 record NodeRange(String prefix, long from, long to, int width) {
   private static final Pattern NUMBERED = Pattern.compile("(.*?)(\\d{1,9})");
   private static final String BETWEEN = "..";
 
   /**
-   * The parts of a list like {@code lab1..lab38, bigmem}.
+   * Parses a list such as {@code lab1..lab38, bigmem}.
    *
-   * @throws IllegalArgumentException with what is wrong, for whoever typed it
+   * @throws IllegalArgumentException with a user-facing message if the list is invalid
    */
   static List<NodeRange> list(String text) {
     List<NodeRange> ranges = new ArrayList<>();
@@ -77,7 +77,7 @@ record NodeRange(String prefix, long from, long to, int width) {
     return "0".repeat(Math.max(0, width - digits.length())) + digits;
   }
 
-  /** A node that is in both, or null. */
+  /** Returns a node that belongs to both ranges, or null. */
   NodeName common(NodeRange other) {
     if (from < 0) {
       NodeName only = NodeName.of(prefix);

@@ -13,24 +13,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The partner clusters of a pool: MOSIX's {@code partners/*}, for all nodes at once. A cluster is a
- * named part of the pool; nodes that none names are the cluster {@code main}. What a cluster says
- * about another is a {@link Rule}; where it says nothing they are one.
+ * The partner clusters of a pool, a pool-wide equivalent of MOSIX's {@code partners/*}. A cluster
+ * is a named subset of the pool, and unlisted nodes form the cluster {@code main}. A {@link Rule}
+ * defines how one cluster treats another; without a rule, the other's jobs count as its own.
  *
- * <p>They are settings of the whole pool, like the tunes, and spread with them: {@code cluster.bio}
- * is {@code bio1..bio38}, {@code partner.main.bio} is {@code 45 go no-come}. Immutable.
+ * <p>The settings are propagated with the tunes, for example {@code cluster.bio = bio1..bio38} and
+ * {@code partner.main.bio = 45 go no-come}. Immutable.
  */
 public final class Partners {
-  /** The cluster of the nodes that no other names. */
+  /** The cluster of all nodes that are not listed in another cluster. */
   public static final String MAIN = "main";
 
-  /** Worst priority. */
+  /** The highest priority number, which is the least favored. */
   public static final int PRIORITY_MAX = 65_534;
 
-  /** Priority where none is named. */
+  /** The priority of a rule that does not specify one. */
   public static final int PRIORITY_DEFAULT = 50;
 
-  /** One pool, as if there were no clusters. */
+  /** A pool without partner clusters. */
   public static final Partners NONE = new Partners(new TreeMap<>(), Map.of());
 
   private static final String CLUSTER = "cluster.";
@@ -47,42 +47,42 @@ public final class Partners {
   }
 
   /**
-   * What one cluster says about another.
+   * One cluster's policy towards a partner.
    *
-   * @param priority of its jobs on our nodes, 1 to {@link #PRIORITY_MAX}, lower = better; ours have
-   *     0
-   * @param go whether ours may go there
-   * @param come whether its may come here
+   * @param priority the priority of the partner's jobs on this cluster's nodes, from 1 (best) to
+   *     {@link #PRIORITY_MAX}; the cluster's own jobs have 0
+   * @param go true if this cluster's jobs may run on the partner's nodes
+   * @param come true if the partner's jobs may run on this cluster's nodes
    */
   public record Rule(int priority, boolean go, boolean come) {
-    /** Of a cluster about itself, and about one of which it has said nothing. */
+    /** The rule that applies within a cluster, and to partners without an explicit rule. */
     public static final Rule OWN = new Rule(0, true, true);
 
-    /** As it spreads. */
+    /** Returns the rule as a setting value. */
     public String text() {
       return priority + (go ? " go" : " no-go") + (come ? " come" : " no-come");
     }
   }
 
-  /** The setting that says which nodes are in a cluster. */
+  /** Returns the key of the setting that lists a cluster's nodes. */
   public static String nodesKey(String cluster) {
     return CLUSTER + cluster;
   }
 
-  /** The setting that has what one cluster says about another. */
+  /** Returns the key of the setting that holds a cluster's rule for a partner. */
   public static String ruleKey(String of, String about) {
     return PARTNER + of + "." + about;
   }
 
-  /** Whether a setting is about partners. */
+  /** True if the name is the key of a cluster or partner setting. */
   public static boolean isKey(String name) {
     return name.startsWith(CLUSTER) || name.startsWith(PARTNER);
   }
 
   /**
-   * The usual form of a setting about partners; an empty one stays empty.
+   * Returns the canonical form of a setting's value. An empty value stays empty.
    *
-   * @throws IllegalArgumentException with what is wrong, in one line
+   * @throws IllegalArgumentException with a one-line message if the key or value is invalid
    */
   public static String normalise(String key, String value) {
     String text = value.strip();
@@ -128,7 +128,7 @@ public final class Partners {
     return ranges.stream().map(NodeRange::toString).distinct().collect(Collectors.joining(","));
   }
 
-  /** Those of some settings; what this version does not understand is left out. */
+  /** Parses the partner settings, ignoring any that this version does not understand. */
   public static Partners of(Map<String, String> settings) {
     SortedMap<String, List<NodeRange>> clusters = new TreeMap<>();
     Map<String, Rule> rules = new HashMap<>();
@@ -145,13 +145,13 @@ public final class Partners {
               rules.put(key, rule(usual));
             }
           } catch (IllegalArgumentException fromANewerVersion) {
-            // It counts as not said.
+            // Probably written by a newer version; treat the setting as absent.
           }
         });
     return clusters.isEmpty() ? NONE : new Partners(clusters, Map.copyOf(rules));
   }
 
-  /** A node that two clusters name, in words; null when each is in one. */
+  /** Returns an error message if a node is listed in two clusters, or null otherwise. */
   public String overlap() {
     for (Map.Entry<String, List<NodeRange>> one : clusters.entrySet()) {
       for (Map.Entry<String, List<NodeRange>> other : clusters.headMap(one.getKey()).entrySet()) {
@@ -173,24 +173,24 @@ public final class Partners {
     return null;
   }
 
-  /** Whether the pool is one. */
+  /** True if no partner clusters are defined. */
   public boolean none() {
     return clusters.isEmpty();
   }
 
-  /** All clusters with nodes, {@link #MAIN} first. */
+  /** Returns the names of all clusters, starting with {@link #MAIN}. */
   public Set<String> names() {
     Set<String> names = new java.util.LinkedHashSet<>(List.of(MAIN));
     names.addAll(new TreeSet<>(clusters.keySet()));
     return names;
   }
 
-  /** Its nodes, as they were named; empty for {@link #MAIN} and for a cluster that is not known. */
+  /** Returns the cluster's configured node list; empty for {@link #MAIN} and unknown clusters. */
   public String nodes(String cluster) {
     return text(clusters.getOrDefault(cluster, List.of()));
   }
 
-  /** In which cluster a node is. */
+  /** Returns the cluster that the node belongs to. */
   public String cluster(NodeName node) {
     for (Map.Entry<String, List<NodeRange>> each : clusters.entrySet()) {
       if (each.getValue().stream().anyMatch(range -> range.contains(node))) {
@@ -200,22 +200,22 @@ public final class Partners {
     return MAIN;
   }
 
-  /** What a cluster says about another. */
+  /** Returns a cluster's effective rule for a partner. */
   public Rule rule(String of, String about) {
     return of.equals(about) ? Rule.OWN : rules.getOrDefault(ruleKey(of, about), Rule.OWN);
   }
 
-  /** Whether a cluster has said anything about another. */
+  /** True if the cluster has an explicit rule for the partner. */
   public boolean says(String of, String about) {
     return rules.containsKey(ruleKey(of, about));
   }
 
-  /** Whether jobs of that home may run on that host: both clusters must allow it. */
+  /** True if the home's jobs may run on the host, which both clusters must allow. */
   public boolean allow(NodeName home, NodeName host) {
     return refusal(home, host) == null;
   }
 
-  /** Why jobs of that home must not run on that host, in words; null when they may. */
+  /** Returns why the home's jobs must not run on the host, or null if they may. */
   public String refusal(NodeName home, NodeName host) {
     if (none()) {
       return null;
@@ -230,7 +230,10 @@ public final class Partners {
         : "cluster " + theirs + " does not accept jobs from cluster " + ours + " (see 'setcl')";
   }
 
-  /** How good jobs of that home are on that host: 0 = its cluster's own, lower = better. */
+  /**
+   * Returns the precedence of the home's jobs on the host. Lower is better; the host's own cluster
+   * has 0.
+   */
   public int precedence(NodeName home, NodeName host) {
     return none() ? 0 : rule(cluster(host), cluster(home)).priority();
   }

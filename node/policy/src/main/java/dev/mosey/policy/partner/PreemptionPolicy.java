@@ -9,83 +9,82 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who leaves a full host because somebody better waits, and whom it invites meanwhile: MOSIX's
- * owners get their nodes back at once. Work that waits claims room; as long as a claim stands, only
- * homes as good as the best are invited. A claim that is offered room and does not take it (its
- * jobs may be for another node) rests, longer each time, so that nobody leaves or waits in vain for
- * long. Immutable: each round gives the next.
+ * Decides which guests a full host preempts for pending work of better precedence, so that owners
+ * get their nodes back promptly, as in MOSIX. Pending work forms a claim, and while claims are
+ * active, only homes with at least the best claim's precedence receive capacity offers. A claim
+ * that leaves an offer unused (its jobs may need another node) backs off exponentially, which
+ * limits needless preemption and idle capacity. Immutable: each round returns the next state.
  *
- * @param claims by home, those that were offered room or rest
+ * @param claims the state of each claim that has an open offer or has backed off, by home
  */
 public record PreemptionPolicy(Map<NodeName, Offer> claims) {
-  /** At the start. */
+  /** The state without any claims. */
   public static final PreemptionPolicy CALM = new PreemptionPolicy(Map.of());
 
   private static final int DOUBLED_MOST = 6;
 
-  /** Copies. */
+  /** Copies the map. */
   public PreemptionPolicy {
     claims = Map.copyOf(claims);
   }
 
   /**
-   * Bounds.
+   * The delays and limits for preemption.
    *
-   * @param waitMillis how long work must have waited before somebody leaves for it
-   * @param patienceMillis how long room is kept for a claim that does not take it
-   * @param restMillis how long such a claim rests the first time; 64 times that at most
-   * @param atOnce how many guests leave in one round at most
+   * @param waitMillis how long work must be pending before it can preempt a guest
+   * @param patienceMillis how long capacity is held for a claim that does not use it
+   * @param restMillis the initial backoff of such a claim, which grows up to 64-fold
+   * @param atOnce the maximum number of guests preempted per round
    */
   public record Rules(long waitMillis, long patienceMillis, long restMillis, int atOnce) {}
 
   /**
-   * Work that waits at a home, and may run here.
+   * A home's pending work that may run on this host.
    *
-   * @param home where it waits
-   * @param precedence here, 0 = this node's own cluster, lower = better
-   * @param waiting how many tasks
-   * @param waitedMillis for how long the best of them has
-   * @param placed how many tasks of that home this host has ever accepted
+   * @param precedence the home's precedence on this host; lower is better, and 0 is the host's own
+   *     cluster
+   * @param waiting the number of pending tasks
+   * @param waitedMillis how long the task at the head of the queue has waited
+   * @param placed the cumulative number of tasks that this host has accepted from the home
    */
   public record Claim(
       NodeName home, int precedence, long waiting, long waitedMillis, long placed) {}
 
   /**
-   * A guest that runs.
+   * A running guest.
    *
-   * @param id the process
-   * @param precedence of its home here
-   * @param packs whether it can leave now without losing anything
-   * @param leaves whether it is on its way out already
-   * @param imageBytes what would have to be carried
+   * @param precedence the precedence of the guest's home on this host
+   * @param packs true if the guest can be checkpointed now without losing work
+   * @param leaves true if the guest is already leaving
+   * @param imageBytes the size of the image that would be transferred
    */
   public record Running(
       ProcessId id, int precedence, boolean packs, boolean leaves, long imageBytes) {}
 
   /**
-   * What has become of a claim.
+   * The offer and backoff state of a claim.
    *
-   * @param sinceMillis when room was offered; {@link Long#MAX_VALUE} = it is not now
-   * @param placed how many tasks of it were here then
-   * @param restsUntilMillis until then it does not count
-   * @param rests how often it has rested in a row
+   * @param sinceMillis when capacity was offered, or {@link Long#MAX_VALUE} if no offer is open
+   * @param placed the home's accepted task count at the time of the offer
+   * @param restsUntilMillis the claim is ignored until this time
+   * @param rests the number of consecutive backoffs
    */
   public record Offer(long sinceMillis, long placed, long restsUntilMillis, int rests) {}
 
   /**
-   * What to do now.
+   * The result of one round.
    *
-   * @param next for the next round
-   * @param leave who is to leave now, worst first
-   * @param invited homes of a worse precedence than this are not invited now; {@link
-   *     Integer#MAX_VALUE} = all are
+   * @param next the state for the next round
+   * @param leave the guests to preempt, worst precedence first
+   * @param invited the worst precedence that still receives capacity offers; {@link
+   *     Integer#MAX_VALUE} admits all homes
    */
   public record Step(PreemptionPolicy next, List<ProcessId> leave, int invited) {}
 
   /**
-   * One round.
+   * Runs one preemption round.
    *
-   * @param free how many more processes have room here
+   * @param free the number of additional tasks that fit on this host
    */
   public Step round(
       Rules rules, int free, List<Claim> waiting, List<Running> guests, long nowMillis) {
@@ -122,13 +121,13 @@ public record PreemptionPolicy(Map<NodeName, Offer> claims) {
         new PreemptionPolicy(offers), leave, offered || matters ? best : Integer.MAX_VALUE);
   }
 
-  /** What has become of a claim by now; null when nothing is known of it. */
+  /** Returns the claim's state at the given time, or null if there is nothing to track. */
   private static Offer settled(Rules rules, Claim claim, Offer offer, long nowMillis) {
     if (offer == null || offer.sinceMillis() == Long.MAX_VALUE) {
       return offer;
     }
     if (claim.placed() > offer.placed()) {
-      return null; // it has taken what it was offered: what waits still is a claim anew
+      return null; // The offer was used; remaining work forms a new claim.
     }
     if (nowMillis - offer.sinceMillis() < rules.patienceMillis()) {
       return offer;
@@ -140,7 +139,7 @@ public record PreemptionPolicy(Map<NodeName, Offer> claims) {
   private static List<ProcessId> leave(
       Rules rules, int free, List<Claim> standing, List<Running> guests, int best) {
     if (free > 0 || standing.isEmpty() || guests.stream().anyMatch(Running::leaves)) {
-      return List.of(); // what is free, or will be, comes first
+      return List.of(); // Use free or soon-to-be-free capacity first.
     }
     long wanted =
         standing.stream()

@@ -1,2 +1,2 @@
-/** Partner clusters: named parts of the pool, and what they let each other do. */
+/** Partner clusters: named subsets of the pool, with their access and preemption rules. */
 package dev.mosey.policy.partner;

@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * For whom a host keeps room. Each home may wish it for the first of its jobs that fits nowhere;
- * room is kept for one of them at a time, the most urgent, of these for the user who has used
- * least, then for who has waited longest. Once room that became free stands idle for a job, it is
- * promised: nothing of equal priority takes its place until it has begun. Not for several threads.
+ * Decides for which job a host reserves capacity. Each home may request a reservation for its first
+ * job that fits nowhere. The host grants one at a time, ordered by priority, then lowest fair-share
+ * usage, then longest wait. Once freed capacity is held idle for a job, the reservation is
+ * committed: no job of equal priority displaces it before it starts. Not thread-safe.
  */
 public final class BackfillReservation {
   private final long lapseMillis;
@@ -34,19 +34,19 @@ public final class BackfillReservation {
   }
 
   /**
-   * Nobody wishes any.
+   * Creates an instance without reservation requests.
    *
-   * @param lapseMillis after this a wish that was not repeated counts no more
+   * @param lapseMillis the time after which a request expires unless it is renewed
    */
   public BackfillReservation(long lapseMillis) {
     this.lapseMillis = lapseMillis;
   }
 
   /**
-   * A home says what it wishes from now on.
+   * Sets or withdraws a home's reservation request.
    *
-   * @param wish null for nothing
-   * @return whether room is kept for another job now
+   * @param wish the request, or null to withdraw it
+   * @return true if the job that holds the reservation has changed
    */
   public boolean wish(NodeName home, RoomWish wish, long nowMillis) {
     Optional<RoomWish> before = first(nowMillis);
@@ -58,7 +58,7 @@ public final class BackfillReservation {
     return !first(nowMillis).map(RoomWish::job).equals(before.map(RoomWish::job));
   }
 
-  /** For what room is kept now. */
+  /** Returns the request that currently holds the reservation. */
   public Optional<RoomWish> first(long nowMillis) {
     wishes.values().removeIf(wished -> nowMillis - wished.atMillis() > lapseMillis);
     return wishes.values().stream()
@@ -78,7 +78,10 @@ public final class BackfillReservation {
                     wished.wish().user()));
   }
 
-  /** How things are now. A promise ends when the room was there and has been taken. */
+  /**
+   * Updates free capacity and usage. A commitment ends when the job fitted and capacity was then
+   * used.
+   */
   void see(FreeCapacity now, ClusterUsage useNow) {
     if (promised != null && room.takes(promised.request()) && room.exceeds(now)) {
       promised = null;
@@ -88,7 +91,10 @@ public final class BackfillReservation {
     use = useNow;
   }
 
-  /** Nobody comes before this wish. */
+  /**
+   * Called when no home outranks the request. Commits to it if capacity has grown but is still too
+   * small.
+   */
   void hasTurn(RoomWish wish) {
     if (grown && !room.takes(wish.request())) {
       promised = wish;
@@ -100,13 +106,16 @@ public final class BackfillReservation {
   }
 
   /**
-   * One that runs on the host.
+   * A task that runs on the host.
    *
-   * @param request what it has reserved
-   * @param endsInMillis when its time limit ends it; {@link KeptRoom#UNKNOWN} when it has none
+   * @param request the task's reserved resources
+   * @param endsInMillis the time until the task's time limit terminates it, or {@link
+   *     KeptRoom#UNKNOWN} if it has no limit
    */
   public record Running(Resources request, long endsInMillis) {
-    /** One that came to the host then; both times on the same clock. */
+    /**
+     * Describes a task that arrived at the given time. Both times must come from the same clock.
+     */
     public static Running of(JobSpec spec, long cameAtMillis, long nowMillis) {
       long limit = spec.timeLimitMillis();
       long end = cameAtMillis + limit + spec.graceMillis();
@@ -116,16 +125,16 @@ public final class BackfillReservation {
   }
 
   /**
-   * What the host offers to all, beside what it keeps.
+   * The capacity that the host offers to any job, outside the reservation.
    *
-   * @param free resources
-   * @param slots processes more
-   * @param kept the rest, and for whom
+   * @param free the offered resources
+   * @param slots the offered slots
+   * @param kept the reservation
    */
   public record Offer(Resources free, int slots, KeptRoom kept) {
     /**
-     * Whether one more may come, for which there is room in all: it fits beside what is kept, or
-     * has ended before that is needed.
+     * True if a task that fits on the host may backfill: it either fits outside the reservation or
+     * finishes before the reserved job starts.
      */
     public boolean leaves(JobSpec spec) {
       return slots > 0 && spec.resources().fits(free) || OfferedCapacity.isOverBefore(kept, spec);
@@ -133,9 +142,9 @@ public final class BackfillReservation {
   }
 
   /**
-   * What a job leaves over for which room is kept: what may be taken for any time without that it
-   * starts later. Where time limits say when there is room for it, that is all that is left then.
-   * Else every resource of which it still lacks some is kept whole.
+   * Computes the capacity that other jobs may use indefinitely without delaying the reserved job.
+   * If time limits determine when that job can start, this is the capacity left over at that time.
+   * Otherwise, every resource that the job is still short of is reserved entirely.
    */
   public static Offer offer(RoomWish wish, Resources free, int slots, List<Running> running) {
     Resources request = wish.request().withoutLabels();

@@ -10,22 +10,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Answers where new processes would go, and why. */
+/** Predicts and explains where new tasks would be placed. */
 public final class BestNodes {
   private BestNodes() {}
 
   /**
-   * One choice.
+   * The node selected for one task.
    *
-   * @param node where
-   * @param loadAfter its load with the process
-   * @param why one line
+   * @param loadAfter the node's load including the task
+   * @param why a one-line explanation
    */
   public record Choice(NodeName node, double loadAfter, String why) {}
 
   /**
-   * Where so many processes with this request would go, one after the other, each counted for the
-   * next; shorter when no node has room. Of equal nodes the first in the list is taken.
+   * Selects nodes for {@code count} tasks in turn, accounting for the earlier selections. Returns
+   * fewer choices if capacity runs out. Ties go to the first node in the list.
    */
   public static List<Choice> choose(
       BalancePolicy policy, List<NodeState> nodes, Resources request, int count) {

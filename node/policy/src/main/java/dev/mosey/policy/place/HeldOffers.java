@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The invitations that a home holds, less what it has placed since. An invitation counts what its
- * host had accepted of this home when it was written ({@code placed}), so that starts under way are
- * neither counted twice nor forgotten. Not for several threads.
+ * Tracks the capacity offers that a home holds, minus the tasks placed since. Each offer states how
+ * many of this home's tasks the host had accepted ({@code placed}), so that in-flight placements
+ * are counted exactly once. Not thread-safe.
  */
 public final class HeldOffers {
   private final long ageMaxMillis;
@@ -23,7 +23,7 @@ public final class HeldOffers {
   private final Map<NodeName, Standing> standing = new HashMap<>();
 
   private static final class Standing {
-    /** Null when it fell silent before one was heard. */
+    /** Null if the host became unresponsive before its first offer arrived. */
     Invitation invitation;
 
     boolean silent;
@@ -31,30 +31,34 @@ public final class HeldOffers {
     final ArrayDeque<Flight> flights = new ArrayDeque<>();
   }
 
-  /** One under way; {@code job} is null, and it is not soon over, where nothing is kept. */
+  /**
+   * A placement that the host has not accepted yet. The job and the backfill flag matter only on a
+   * host with a reservation; {@code job} may be null.
+   */
   private record Flight(Resources request, JobId job, boolean soonOver, long sinceMillis) {}
 
   /**
-   * What may be placed on a host now.
+   * The remaining capacity that the home may use on a host.
    *
-   * @param host in its session
-   * @param slots processes more
-   * @param free resources
-   * @param ahead processes beyond that, which wait there for others to end
-   * @param kept what is kept there beside that for one job, or null
+   * @param host the host and its session
+   * @param slots the free slots
+   * @param free the free resources
+   * @param ahead the number of additional tasks that may be prefetched to wait on the host for a
+   *     slot
+   * @param kept the host's reservation, or null
    */
   public record Credit(HostId host, int slots, Resources free, int ahead, KeptRoom kept) {
-    /** Of a host that keeps nothing. */
+    /** Creates the credit of a host without a reservation. */
     public Credit(HostId host, int slots, Resources free, int ahead) {
       this(host, slots, free, ahead, null);
     }
   }
 
   /**
-   * None yet.
+   * Creates an instance without offers.
    *
-   * @param ageMaxMillis an invitation older than this stands no longer
-   * @param flightMaxMillis what has been placed and is not accepted within this counts no more: the
+   * @param ageMaxMillis the age at which an offer expires
+   * @param flightMaxMillis the time after which an unaccepted placement stops counting, because the
    *     home may have declined it
    */
   public HeldOffers(long ageMaxMillis, long flightMaxMillis) {
@@ -63,9 +67,9 @@ public final class HeldOffers {
   }
 
   /**
-   * Takes an invitation, unless it is overtaken by one that it has.
+   * Stores an offer unless a newer one from that host is already stored.
    *
-   * @return whether it stands now
+   * @return true if the offer was stored
    */
   public boolean accept(Invitation invitation, long nowMillis) {
     HostId host = invitation.host();
@@ -87,7 +91,7 @@ public final class HeldOffers {
     return true;
   }
 
-  /** So many tasks of a job have been placed on a host. */
+  /** Records that tasks of a job were placed on a host. */
   public void used(NodeName host, JobId job, JobSpec spec, int tasks, long nowMillis) {
     Standing known = standing.get(host);
     KeptRoom kept = known == null ? null : kept(known, nowMillis);
@@ -95,7 +99,7 @@ public final class HeldOffers {
     used(host, new Flight(spec.resources(), job, soonOver, nowMillis), tasks);
   }
 
-  /** The same of whom only the request matters. */
+  /** Records placements by resource request alone, without regard to reservations. */
   void used(NodeName host, Resources request, int tasks, long nowMillis) {
     used(host, new Flight(request, null, false, nowMillis), tasks);
   }
@@ -109,7 +113,7 @@ public final class HeldOffers {
     }
   }
 
-  /** What is kept, as far as it is known: the time until it is taken goes on. */
+  /** Returns the host's reservation with its times advanced to now, or null. */
   private static KeptRoom kept(Standing known, long nowMillis) {
     KeptRoom kept = known.invitation == null ? null : known.invitation.kept();
     if (kept == null || kept.startsInMillis() == KeptRoom.UNKNOWN) {
@@ -124,34 +128,37 @@ public final class HeldOffers {
         Math.max(0, kept.startsInMillis() - passed));
   }
 
-  /** How many placed there it has not accepted yet. */
+  /** Returns the number of placements that the host has not accepted yet. */
   public int flights(NodeName host) {
     Standing known = standing.get(host);
     return known == null ? 0 : known.flights.size();
   }
 
-  /** Forgets hosts that are not wanted, for instance because they do not answer. */
+  /** Removes the hosts that do not match the predicate, such as unreachable ones. */
   public void retain(Predicate<NodeName> wanted) {
     standing.keySet().removeIf(name -> !wanted.test(name));
   }
 
-  /** Nothing that was offered stands any more; who fell silent stays so until it invites. */
+  /** Discards all offers. Unresponsive hosts stay marked until their next offer. */
   public void forget() {
     standing.values().removeIf(known -> !known.silent);
   }
 
-  /** What this host has invited to stands no longer, until it invites again. */
+  /** Marks the host as unresponsive, which invalidates its offer until it sends a new one. */
   public void fellSilent(NodeName host) {
     standing.computeIfAbsent(host, name -> new Standing()).silent = true;
   }
 
-  /** Whether it has not invited since it fell silent: it gets nothing, however urgent. */
+  /**
+   * True if the host has sent no offer since it became unresponsive. Such a host gets no tasks,
+   * however urgent.
+   */
   public boolean isSilent(NodeName host) {
     Standing known = standing.get(host);
     return known != null && known.silent;
   }
 
-  /** What may be placed now, by host; hosts whose invitation is too old are not in it. */
+  /** Returns the remaining credit by host, omitting hosts whose offer has expired. */
   public Map<NodeName, Credit> now(long nowMillis) {
     Map<NodeName, Credit> credits = new HashMap<>();
     standing.values().removeIf(known -> !known.silent && nowMillis - known.atMillis > ageMaxMillis);

@@ -17,18 +17,18 @@ import java.util.SequencedMap;
 import java.util.function.Supplier;
 
 /**
- * How a host divides its free room among the homes where work waits: by the rule of each home's own
- * queue, priority first and then the user who has used least. So it does not matter where somebody
- * submits. Not for several threads.
+ * Divides a host's free capacity among the homes with pending work. Uses the same order as each
+ * home's queue (priority, then lowest fair-share usage), so it does not matter where a job is
+ * submitted. Not thread-safe.
  *
- * <p>A host can't know whether a home's jobs fit there. A home that leaves its turn unused has
- * passed: it may still take what is free, but nothing is held back for it.
+ * <p>A host cannot know whether a home's jobs fit. A home that leaves its share unused forfeits it:
+ * the home may still use free capacity, but none is held for it.
  */
 public final class HomeFairShare {
-  /** For so long room is held back for the home whose turn it is. */
+  /** How long capacity is held for the home that it was allocated to. */
   public static final long PATIENCE_MILLIS = 500;
 
-  /** After this a home that has passed has a turn again, when room becomes free. */
+  /** After this time, a home that forfeited its share competes again whenever capacity is freed. */
   static final long AGAIN_MILLIS = 30_000;
 
   private final NodeName self;
@@ -37,22 +37,21 @@ public final class HomeFairShare {
   private FreeCapacity before = FreeCapacity.NONE;
 
   /**
-   * A home where work waits.
+   * A home's demand for capacity.
    *
-   * @param home which
-   * @param next what it would start
-   * @param tasks how many wait there
-   * @param placed how many of its tasks this host has ever accepted
+   * @param next the job that the home would start next
+   * @param tasks the number of pending tasks
+   * @param placed the cumulative number of tasks that this host has accepted from the home
    */
   public record Claim(NodeName home, NextJob next, long tasks, long placed) {}
 
   /**
-   * What one home may place.
+   * The capacity offered to one home.
    *
-   * @param slots processes more
-   * @param free resources
-   * @param ahead processes beyond that, which wait for others to end
-   * @param kept what is kept beside that for one job, or null
+   * @param slots the free slots
+   * @param free the free resources
+   * @param ahead the number of additional tasks that may be prefetched to wait for a slot
+   * @param kept the host's reservation, or null
    */
   public record Share(int slots, Resources free, int ahead, KeptRoom kept) {
     private static Share of(BackfillReservation.Offer offer, int most) {
@@ -61,41 +60,43 @@ public final class HomeFairShare {
           slots, slots > 0 ? offer.free() : Resources.NONE, most - slots, offer.kept());
     }
 
-    /** Whether nothing is offered beside what is kept. */
+    /** True if no capacity is offered outside the reservation. */
     public boolean isEmpty() {
       return slots + ahead == 0;
     }
 
-    /** What takes this offer back. */
+    /** Returns the empty share that revokes this one. */
     public Share withdrawn() {
       return new Share(0, Resources.NONE, 0, kept);
     }
   }
 
   /**
-   * The room, divided.
+   * The host's capacity, divided among homes.
    *
-   * @param claimed by home where work waits, in the order of their turns
-   * @param unclaimed for any other home, so that a first job starts without a round trip
-   * @param held whether room is held back for a home: it is to be divided again after the patience
+   * @param claimed the shares of the homes with pending work, in fair-share order
+   * @param unclaimed the share for any other home, so that its first job starts without a round
+   *     trip
+   * @param held true if capacity is held for a home and must be divided again after the hold
+   *     timeout
    */
   public record Division(SequencedMap<NodeName, Share> claimed, Share unclaimed, boolean held) {
-    /** Of a host that lets nobody in. */
+    /** The allocation of a host that accepts no tasks. */
     public static final Division CLOSED =
         new Division(Collections.emptySortedMap(), new Share(0, Resources.NONE, 0, null), false);
 
-    /** What that home may place. */
+    /** Returns the given home's share. */
     public Share of(NodeName home) {
       return claimed.getOrDefault(home, unclaimed);
     }
   }
 
-  /** What is remembered of a home as long as work waits there. */
+  /** The state of a home, tracked while the home has pending work. */
   private static final class Standing {
     private Claim claim;
     private long servedMillis;
 
-    /** In which it has its turn, or has passed; null while it waits for its turn. */
+    /** The host's capacity when the home last got a share; null while the home waits for one. */
     private FreeCapacity offered;
 
     private long offeredMillis;
@@ -108,10 +109,10 @@ public final class HomeFairShare {
   }
 
   /**
-   * Nobody has had a turn.
+   * Creates an instance that has not served any home yet.
    *
    * @param self the host
-   * @param keeping for whom it keeps room
+   * @param keeping the host's reservation state
    */
   public HomeFairShare(NodeName self, BackfillReservation keeping) {
     this.self = self;
@@ -119,10 +120,10 @@ public final class HomeFairShare {
   }
 
   /**
-   * Divides what is free now: first among those who come before the job for which room is kept,
-   * then what that leaves over among the others.
+   * Divides the free capacity. Homes that outrank the reserved job are served first, and the other
+   * homes share the capacity that the reservation leaves.
    *
-   * @param running what runs at the host; asked for only while room is kept
+   * @param running supplies the host's running tasks; called only if there is a reservation
    */
   public Division divide(
       FreeCapacity room,
@@ -161,7 +162,8 @@ public final class HomeFairShare {
       home.offered = home.dealt > 0 ? room : null;
     }
     Share whole = Share.of(offer, most);
-    for (Standing home : all) { // who has passed may take what those before it leave
+    // A home that forfeited may use the capacity left by the homes ranked above it.
+    for (Standing home : all) {
       shares.putIfAbsent(home.claim.home(), Share.of(offer, most));
       most = Math.max(0, most - home.dealt);
     }
@@ -169,7 +171,7 @@ public final class HomeFairShare {
     return new Division(shares, whole, held);
   }
 
-  /** Of those who claim room now, in order. */
+  /** Updates the states of the claiming homes and returns them in fair-share order. */
   private List<Standing> standings(
       List<Claim> claims, FreeCapacity room, ClusterUsage use, long nowMillis) {
     Map<NodeName, Standing> next = new HashMap<>();
@@ -192,7 +194,7 @@ public final class HomeFairShare {
     return next.values().stream().sorted(order()).toList();
   }
 
-  /** Equals are served one after the other, and not every host begins with the same. */
+  /** Ties go to the least recently served home, then by a hash that differs between hosts. */
   private Comparator<Standing> order() {
     return Comparator.comparingInt((Standing home) -> home.claim.next().priority())
         .thenComparingDouble(home -> home.used + ClusterUsage.BEGUN_SECONDS * home.dealt)
@@ -207,7 +209,7 @@ public final class HomeFairShare {
         && (priority < wish.priority() || priority == wish.priority() && usedLess);
   }
 
-  /** Gives slot by slot to whose turn it is; returns how many nobody wants. */
+  /** Allocates slots one at a time in fair-share order and returns the number left over. */
   private int deal(List<Standing> homes, int slots) {
     PriorityQueue<Standing> line = new PriorityQueue<>(order());
     line.addAll(homes);

@@ -7,13 +7,13 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Chooses who keeps a job that was submitted to a node without books. */
+/** Selects the home for a job that was submitted to a node that stores no job records. */
 public final class HomeSelector {
   private HomeSelector() {}
 
   /**
-   * The home for a submission with this key; empty where there is none. Keys are spread evenly, and
-   * each stays with its home for as long as that is there: another one that goes changes nothing.
+   * Returns the home for a submission key, or empty if there are no homes. Rendezvous hashing
+   * spreads keys evenly, and removing a home does not affect the keys of the others.
    */
   public static Optional<NodeName> of(Collection<NodeName> homes, String key) {
     return homes.stream().max(Comparator.comparing(home -> mixed(home + " " + key)));

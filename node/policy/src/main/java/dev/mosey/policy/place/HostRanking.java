@@ -14,44 +14,45 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/** Puts hosts in the order in which a policy would use them for one more process. */
+/** Ranks hosts by a policy's preference for placing one more task. */
 public final class HostRanking {
-  /** Up to so many times the best is as good as the best: nobody knows that exactly. */
+  /** Values within this factor of the best count as ties, because the estimates are imprecise. */
   static final double NEARLY = 1.05;
 
-  /** A report older than this is not taken at its word. */
+  /** The free capacity in a report older than this is discounted. */
   static final long FRESH_MILLIS = 500;
 
   /**
-   * How fast what is free on a node of one core is taken by somebody else; on larger ones slower,
-   * by the root of their cores. Found with {@code mosim}, for 16 nodes as for 1,000: what is asked
-   * before it is taken at its word may be hoped for.
+   * The rate at which other homes are assumed to consume the free capacity of a single-core node.
+   * For larger nodes, the rate is divided by the square root of the core count. Tuned with {@code
+   * mosim} for 16 and 1,000 nodes; optimism is acceptable because hosts are probed before
+   * placement.
    */
   private static final double TAKEN_PER_SECOND = 2;
 
-  /** Of what has no free core any more hardly any is drawn. */
+  /** The floor on free cores, which gives a fully busy host a very small weight in the draw. */
   private static final double FREE_LEAST = 1e-3;
 
   private HostRanking() {}
 
   /**
-   * A host with what decides.
+   * A host and its sort keys.
    *
-   * @param given how many it was given of late
+   * @param given the number of recent placements on the host
    * @param away 0 for the home, 1 for a host that has the job's files cached, otherwise 2
-   * @param draw by chance, the more cores are free the smaller
+   * @param draw a random key that tends to be smaller for hosts with more free cores
    */
   private record Rated(
       NodeName name, double price, double load, int given, int away, double draw) {}
 
   /**
-   * The hosts, best first.
+   * Returns the hosts, best first.
    *
-   * @param policy whose order and price decide
-   * @param home where the queue is: it needs neither lease nor transfer
-   * @param states hosts that have room
-   * @param turn number of the job, for those who go by turn
-   * @param random for ties, and for those who go by chance
+   * @param policy supplies the selection strategy and the prices
+   * @param home the job's home, which is preferred because it needs no lease or transfer
+   * @param states the hosts with free capacity
+   * @param turn the job number, for round-robin selection
+   * @param random used for ties and for random selection
    */
   public static List<NodeName> of(
       BalancePolicy policy,
@@ -64,9 +65,9 @@ public final class HostRanking {
   }
 
   /**
-   * The same, where those who are equally good take turns.
+   * Ranks the hosts, rotating among equally good ones.
    *
-   * @param given how many each was given of late; absent = none
+   * @param given the number of recent placements by host; absent means none
    * @param isWarm whether a host has the job's files cached
    */
   static List<NodeName> of(
@@ -116,7 +117,7 @@ public final class HostRanking {
       double price = policy.price(now, request, market);
       if (price < cheapest) {
         cheapest = price;
-        // A node that is busy already: one process more is a difference, however small a part.
+        // On a saturated node, a difference of one task is never a tie, however small the ratio.
         boolean busy = free(now.load(), now.speed()) <= 0;
         double next = busy ? policy.price(now.withArrival(request), request, market) : price;
         step = next > price ? (next - price) / 2 : Double.POSITIVE_INFINITY;
@@ -148,9 +149,9 @@ public final class HostRanking {
   }
 
   /**
-   * The load that a node has by now: what was free when it reported is taken by others meanwhile.
-   * Without it, and without chance among what costs the same, every home that has the same old
-   * report sends to the same node.
+   * Estimates a node's current load, assuming that other homes have used some of its free capacity
+   * since the report. Without this estimate and random tie-breaking, all homes with the same stale
+   * report would pick the same node.
    */
   private static double presumed(NodeState state) {
     double load = state.presentLoad();
@@ -160,14 +161,14 @@ public final class HostRanking {
     return load + taken / state.speed();
   }
 
-  /** The part of its cores that is free. */
+  /** Returns the fraction of a node's cores that are idle. */
   private static double free(double load, double speed) {
     return Math.max(0, 1 - load * speed);
   }
 
   /**
-   * The smallest of such numbers is each node's in proportion to the square of its free cores:
-   * twice the room, four times the chance.
+   * Draws an exponentially distributed key. A node has the smallest key with a probability
+   * proportional to the square of its free cores.
    */
   private static double draw(NodeState state, RandomGenerator random) {
     double cores = Math.max(FREE_LEAST, state.cores() * free(state.load(), state.speed()));

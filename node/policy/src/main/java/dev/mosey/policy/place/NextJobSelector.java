@@ -9,14 +9,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * By which of its jobs a home asks hosts for its turn: the first that no later one has overtaken.
- * Else a job that fits nowhere would win turn after turn for the jobs of other users behind it. Not
- * for several threads.
+ * Selects the job with which a home competes for its fair share of hosts: the first job that no
+ * later job has overtaken. Otherwise, a job that fits nowhere would keep winning capacity for the
+ * jobs of other users queued after it. Not thread-safe.
  */
 public final class NextJobSelector {
   private final Set<Long> overtaken = new HashSet<>();
 
-  /** Of these heads, in order, some have found room. */
+  /** Records which of the ordered queue heads were overtaken by these assignments. */
   public void placed(List<QueueHead> heads, List<Assignment> assignments) {
     if (assignments.isEmpty()) {
       return;
@@ -34,7 +34,7 @@ public final class NextJobSelector {
     }
   }
 
-  /** Null when there are no heads. */
+  /** Returns the job that represents the home, or null if the queue is empty. */
   public NextJob of(List<QueueHead> heads) {
     return heads.stream()
         .filter(head -> !overtaken.contains(head.id().number()))

@@ -15,20 +15,22 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Whom a host tells of its room: its own home always; the homes whose turn it is; and, so that a
- * start on an idle cluster needs no round trip, some homes where nothing waits. All others ask.
+ * Selects the homes that receive a host's capacity offers: the local home, the homes that are next
+ * in fair-share order, and some idle homes, so that a start on an idle cluster needs no round trip.
+ * Other homes must request an offer.
  */
 public final class OfferRecipients {
   private OfferRecipients() {}
 
   /**
-   * What to tell which home. From those who are invited no more their share is taken back.
+   * Returns the share to send to each home. Previous recipients that are dropped get an empty
+   * share.
    *
    * @param self this node
-   * @param division of its room
-   * @param others the other members that answer and are let in
-   * @param before who was invited last; kept where it makes no difference
-   * @param most how many other homes to invite at most
+   * @param division the allocation of this node's capacity
+   * @param others the other members that are reachable and admitted
+   * @param before the previous recipients, which are preferred among idle homes
+   * @param most the maximum number of other homes to select
    */
   public static Map<NodeName, Share> choose(
       NodeName self,

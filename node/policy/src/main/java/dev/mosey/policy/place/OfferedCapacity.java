@@ -11,34 +11,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one home may place on one host now.
+ * The capacity that a home may currently use on one host.
  *
- * @param state the host as the table of loads knows it
- * @param slots processes more, at most
- * @param free resources
- * @param ahead processes beyond that which it takes because those there end within moments
- * @param kept what it keeps beside that for one job, or null
+ * @param state the host's state from the load table
+ * @param slots the offered slots
+ * @param free the offered resources
+ * @param ahead the number of additional tasks that the host prefetches because its tasks are very
+ *     short
+ * @param kept the host's reservation, or null
  */
 public record OfferedCapacity(
     NodeState state, int slots, Resources free, int ahead, KeptRoom kept) {
-  /** Of a host that keeps nothing. */
+  /** Creates the capacity of a host without a reservation. */
   public OfferedCapacity(NodeState state, int slots, Resources free, int ahead) {
     this(state, slots, free, ahead, null);
   }
 
-  /** How many tasks with this request fit beside what is kept. */
+  /** Returns how many tasks with this request fit outside the reservation. */
   public int fits(Resources request) {
     return fits(request, slots, free);
   }
 
-  /** How many tasks of this job fit. */
+  /** Returns how many tasks of the job fit, including reserved capacity that the job may use. */
   int fits(JobId job, JobSpec spec) {
     return mayTake(kept, job, spec)
         ? fits(spec.resources(), kept.slots(), kept.free())
         : fits(spec.resources());
   }
 
-  /** How many would fit if nothing were kept. */
+  /** Returns how many tasks would fit if there were no reservation. */
   int fitsInAll(Resources request) {
     return kept == null ? fits(request) : fits(request, kept.slots(), kept.free());
   }
@@ -54,43 +55,43 @@ public record OfferedCapacity(
     return (int) Math.max(0, most);
   }
 
-  /** Whether a job may use room that is kept: it is its own, or it has ended before that starts. */
+  /** True if the job holds the reservation or will finish before the reserved job starts. */
   static boolean mayTake(KeptRoom kept, JobId job, JobSpec spec) {
     return kept != null && (kept.job().equals(job) || isOverBefore(kept, spec));
   }
 
-  /** Whether its time limit ends it before the job starts for which room is kept. */
+  /** True if the job's time limit and grace period end before the reserved job starts. */
   static boolean isOverBefore(KeptRoom kept, JobSpec spec) {
     return spec.timeLimitMillis() > 0
         && spec.timeLimitMillis() + spec.graceMillis() <= kept.startsInMillis();
   }
 
-  /** The same that keeps for this job all of which it lacks some. */
+  /** Returns a copy with a reservation for the job, covering all of each resource that is short. */
   OfferedCapacity keeping(QueueHead head) {
     RoomWish wish = new RoomWish(head.id(), head.spec().resources(), head.priority(), 0);
     BackfillReservation.Offer offer = BackfillReservation.offer(wish, free, slots, List.of());
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
   }
 
-  /** Whether it keeps room for this job. */
+  /** True if the host reserves capacity for the job. */
   boolean keepsFor(JobId job) {
     return kept != null && kept.job().equals(job);
   }
 
-  /** What is left of a resource: not promised, and of memory no more than is really there. */
+  /** Returns the offered amount of a resource. Memory is capped at the measured free memory. */
   double available(String resource) {
     return state.really(resource, free);
   }
 
   /**
-   * How many tasks with this request may come ahead of room. Who asks for more than a core may have
-   * to wait for more than one of those there to end, and goes where it fits.
+   * Returns how many tasks with this request may be prefetched. Tasks that need more than a plain
+   * slot are never prefetched, because they might have to wait for several tasks to finish.
    */
   int fitsAhead(Resources request) {
     return ReservationRequests.isUsual(request) && request.labels().isEmpty() ? ahead : 0;
   }
 
-  /** After so many tasks of this job have been placed. */
+  /** Returns the capacity that remains after placing tasks of the job. */
   OfferedCapacity with(JobId job, JobSpec spec, int tasks) {
     Resources request = spec.resources().times(tasks);
     NodeState then = state.withArrivals(spec.resources(), tasks);

@@ -11,27 +11,27 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Tasks whose placing the home has been asked for and may not have written yet: they still show in
- * the heads of the queue and must not be matched again. A task that vanishes from the heads has
- * been dealt with, and when it comes back it may be matched at once. Not for several threads.
+ * Tracks placements that were sent to the home but may not be committed yet. Their tasks still
+ * appear in the queue heads and must not be matched again. Once a task leaves the heads, it is no
+ * longer tracked, so a requeued task can be matched immediately. Not thread-safe.
  */
 public final class PendingPlacements {
   private final long lapseMillis;
   private final Map<Long, List<Asking>> askings = new HashMap<>();
 
-  /** Each has its own time: what the home declines does not wait for the rest of its array. */
+  /** Requests expire individually, so a declined task does not wait for the rest of its array. */
   private record Asking(BitSet positions, long atMillis) {}
 
   /**
-   * Nothing asked.
+   * Creates an empty tracker.
    *
-   * @param lapseMillis after this a task that still waits is matched again
+   * @param lapseMillis the time after which a task that is still pending is matched again
    */
   public PendingPlacements(long lapseMillis) {
     this.lapseMillis = lapseMillis;
   }
 
-  /** The home has been asked to place these. */
+  /** Records assignments that were sent to the home. */
   public void add(List<Assignment> assignments, long nowMillis) {
     for (Assignment assignment : assignments) {
       BitSet positions = positions(assignment.tasks());
@@ -41,7 +41,7 @@ public final class PendingPlacements {
     }
   }
 
-  /** What waits has changed: tasks that are no longer among the heads have been dealt with. */
+  /** Stops tracking the tasks that are no longer among the queue heads. */
   public void seen(List<QueueHead> heads) {
     // A job may have several heads.
     Map<Long, BitSet> waiting = new HashMap<>();
@@ -64,7 +64,7 @@ public final class PendingPlacements {
     askings.values().removeIf(List::isEmpty);
   }
 
-  /** The heads without what has been asked for already. */
+  /** Returns the queue heads without the tasks whose placement is pending. */
   public List<QueueHead> without(List<QueueHead> heads, long nowMillis) {
     forget(asking -> nowMillis - asking.atMillis() > lapseMillis);
     List<QueueHead> rest = new ArrayList<>(heads.size());

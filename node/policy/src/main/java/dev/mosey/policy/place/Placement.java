@@ -21,11 +21,11 @@ import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * Matches the heads of a home's queue with the room that hosts have offered. One task goes where it
- * will finish soonest by the policy's price; among equals to the least loaded; among those to the
- * home itself, which needs neither lease nor transfer, else to one by chance. Of what starts
- * whatever the load equals get one after the other. The tasks of an array are spread in one go, in
- * proportion to the room.
+ * Matches a home's queue heads with the capacity that hosts have offered. A single task goes to the
+ * host with the lowest price, where it should finish soonest. Ties go to the least loaded host,
+ * then to the home, which needs no lease or transfer, then to a random host. Immediate tasks, which
+ * start regardless of load, rotate among equal hosts. An array's tasks are distributed in one step,
+ * in proportion to capacity.
  */
 public final class Placement {
   private final BalancePolicy policy;
@@ -59,24 +59,25 @@ public final class Placement {
   }
 
   /**
-   * What a round of matching came to.
+   * The result of one matching round.
    *
-   * @param assignments for the home, in the order of the queue
-   * @param blocked heads that fit nowhere now, in order; those behind the look-ahead were not tried
+   * @param assignments the assignments to send to the home, in queue order
+   * @param blocked the heads that currently fit nowhere, in order; heads beyond the look-ahead were
+   *     not tried
    */
   public record Matches(List<Assignment> assignments, List<QueueHead> blocked) {}
 
   /**
-   * One round.
+   * Runs one matching round without reservations.
    *
-   * @param policy whose price decides
-   * @param home where the queue is
-   * @param heads in order
-   * @param rooms what may be placed where; only hosts that are open and answer. Of full ones it
-   *     matters that they are there: what has failed elsewhere waits for them
-   * @param lookAhead how many heads are tried behind the first that fits nowhere: smaller ones get
-   *     through, and the work of a round stays bounded
-   * @param random for ties
+   * @param policy the policy that prices the hosts
+   * @param home the node that owns the queue
+   * @param heads the queue heads, in order
+   * @param rooms the capacity of each open, reachable host. Include full hosts, because a task that
+   *     failed elsewhere waits for them.
+   * @param lookAhead the number of heads to try after the first blocked one, which lets smaller
+   *     jobs start and bounds the work per round
+   * @param random used to break ties
    */
   public static Matches match(
       BalancePolicy policy,
@@ -90,11 +91,10 @@ public final class Placement {
   }
 
   /**
-   * The same, and nothing that comes behind the first that fits nowhere makes it wait longer.
+   * Runs one matching round in which later jobs do not delay the first blocked job.
    *
-   * @param wishes of the home for room that is kept; null: small ones take what is free
-   * @param given how many that start whatever the load each host was given of late: among equals
-   *     they take turns
+   * @param wishes the home's reservation requests; null lets smaller jobs use all free capacity
+   * @param given the recent immediate placements by host, used to rotate among equal hosts
    */
   public static Matches match(
       BalancePolicy policy,
@@ -119,7 +119,7 @@ public final class Placement {
       }
       if (!place(head)) {
         if (blocked.isEmpty() && wishes != null) {
-          // Its host hears of the wish only after this round.
+          // Reserve locally, because the host receives the request only after this round.
           wishes
               .firstHost(home, head, List.copyOf(rooms.values()))
               .ifPresent(room -> rooms.put(room.state().name(), room.keeping(head)));
@@ -129,13 +129,13 @@ public final class Placement {
     }
   }
 
-  /** Whether all of it that may start now found room. */
+  /** Places the head's eligible tasks and returns true if all of them were placed. */
   private boolean place(QueueHead head) {
     Resources request = head.spec().resources();
     int listed = head.tasks().stream().mapToInt(Run::size).sum();
     int tasks = Math.min(head.count(), listed);
     if (head.now()) {
-      // Whatever the load, but not where it can't run at all.
+      // Immediate tasks ignore load, but still need a host that can run them.
       return spread(
               head,
               0,
@@ -154,7 +154,10 @@ public final class Placement {
     return request.lackedBy(room.state().has()) != null;
   }
 
-  /** Places up to so many of its tasks behind the first ones; returns how many. */
+  /**
+   * Places up to {@code tasks} tasks, skipping the first {@code done}, and returns the number
+   * placed.
+   */
   private int spread(QueueHead head, int done, int tasks, ToIntFunction<OfferedCapacity> most) {
     Map<NodeName, Integer> fits = new LinkedHashMap<>();
     Set<NodeName> shunned = shunned(head);
@@ -187,7 +190,9 @@ public final class Placement {
     return placed;
   }
 
-  /** Where it has failed, if there is another node that may take it, now or later. */
+  /**
+   * Returns the hosts to avoid because the job failed there, or none if no other host is eligible.
+   */
   private Set<NodeName> shunned(QueueHead head) {
     if (head.shun().isEmpty() || head.now()) {
       return Set.of();
@@ -203,7 +208,7 @@ public final class Placement {
     return other ? head.shun() : Set.of();
   }
 
-  /** How many tasks each host gets: all together {@code tasks}, none more than fits, none zero. */
+  /** Divides the tasks among the hosts in proportion to how many fit. Omits hosts that get none. */
   private Map<NodeName, Integer> shares(
       QueueHead head, Map<NodeName, Integer> fits, int room, int tasks) {
     if (tasks == 1) {
@@ -216,7 +221,7 @@ public final class Placement {
       shares.put(fit.getKey(), whole);
       given += whole;
     }
-    // What is left over, one each: to the largest fractions, and of equal ones to the best.
+    // Distribute the leftover tasks by largest remainder, breaking ties by host rank.
     List<NodeName> rest = order(head, fits);
     rest.sort(Comparator.comparingLong(name -> -((long) tasks * fits.get(name) % room)));
     for (NodeName name : rest) {
@@ -229,7 +234,7 @@ public final class Placement {
     return shares;
   }
 
-  /** Hosts, best first for one more process. */
+  /** Ranks the hosts for one more task, best first. */
   private List<NodeName> order(QueueHead head, Map<NodeName, Integer> fits) {
     List<NodeState> states = fits.keySet().stream().map(name -> rooms.get(name).state()).toList();
     return HostRanking.of(

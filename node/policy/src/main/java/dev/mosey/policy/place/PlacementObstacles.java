@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Says what keeps a job from a host: the first thing that does, as placing sees it. */
+/** Explains why a job cannot be placed, by finding the first obstacle on each host. */
 public final class PlacementObstacles {
 
   private static final int NAMED_MOST = 4;
@@ -25,10 +25,10 @@ public final class PlacementObstacles {
   private PlacementObstacles() {}
 
   /**
-   * Why a job could or could not run on each of these hosts now, one line each.
+   * Returns a one-line explanation per host of whether the job can run there now.
    *
-   * @param job its id; null when it is none yet
-   * @param refused hosts that lack what it needs, with their words
+   * @param job the job's id, or null if it has not been submitted
+   * @param refused the reasons given by hosts that rejected the job for a missing requirement
    */
   public static List<Candidate> explain(
       JobId job, JobSpec spec, Map<NodeName, Reason> refused, List<OfferedCapacity> rooms) {
@@ -53,7 +53,8 @@ public final class PlacementObstacles {
   }
 
   /**
-   * Why none of these hosts could ever run it, as they are; empty while one could, if only later.
+   * Explains why none of the hosts can ever run the job as configured. Returns empty if one can,
+   * even if only later.
    */
   public static Optional<String> hopeless(JobSpec spec, List<OfferedCapacity> rooms) {
     Map<Reason, List<String>> hosts = new LinkedHashMap<>();
@@ -88,7 +89,10 @@ public final class PlacementObstacles {
     return nodes.getFirst() + ": " + reason.text() + same;
   }
 
-  /** The job for which room is kept that there is else, or that it waits for itself; or null. */
+  /**
+   * Returns the id of the reserved job if the reservation blocks this job or belongs to it, or
+   * null.
+   */
   private static String keptFor(Reason never, JobId job, JobSpec spec, OfferedCapacity room) {
     boolean kept =
         never == null
@@ -99,7 +103,7 @@ public final class PlacementObstacles {
     return kept ? room.kept().job().toString() : null;
   }
 
-  /** What it could wait for, or null. */
+  /** Returns an obstacle that may go away by waiting, or null. */
   private static Reason passing(JobId job, JobSpec spec, OfferedCapacity room) {
     NodeState state = room.state();
     if (!state.open()) {
@@ -127,7 +131,7 @@ public final class PlacementObstacles {
     return NodeReasons.NOT_OFFERED;
   }
 
-  /** What waiting does not change, or null. */
+  /** Returns an obstacle that waiting cannot resolve, or null. */
   static Reason lasting(JobSpec spec, NodeState state) {
     String excluded = DirectoryRules.exclusion(spec.origin(), state.name());
     if (excluded != null) {
@@ -154,7 +158,7 @@ public final class PlacementObstacles {
     return null;
   }
 
-  /** How much of a resource a host has, as far as its report lets one say. */
+  /** Returns an upper bound on the host's total amount of a resource, derived from its report. */
   private static double most(String resource, NodeState state) {
     double free = state.free().get(resource);
     boolean idle = state.running() == 0;

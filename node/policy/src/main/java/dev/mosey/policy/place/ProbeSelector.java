@@ -12,26 +12,30 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
- * Whom a home asks how they are now, before it places. What gossip tells of a thousand nodes is
- * seconds old; who of the likeliest few has room now, one round trip tells. (The power of a few
- * choices over one: Mitzenmacher 2001; here the few are not drawn evenly but by what is known.)
+ * Selects the hosts that a home probes for their current state before placing a task. With a
+ * thousand nodes, gossip is seconds old, but one round trip shows which of the best few hosts have
+ * capacity. This is the power of d choices (Mitzenmacher 2001), with the choices ranked by known
+ * load instead of drawn uniformly.
  */
 public final class ProbeSelector {
-  /** What starts whatever the load comes one by one, often each when another has just ended. */
+  /**
+   * Immediate tasks need fresher reports, because each often arrives just after another has
+   * finished.
+   */
   private static final long NOW_FRESH_MILLIS = 50;
 
   private ProbeSelector() {}
 
   /**
-   * The hosts to ask; none when what is known will do.
+   * Returns the hosts to probe, or none if the known state is sufficient.
    *
-   * @param policy by whose order and price the home places
-   * @param home where the queue is; it knows about itself
-   * @param states the hosts that may take the process by what is known of them
-   * @param invited whether an invitation of that host stands
-   * @param tasks how many are to be placed, at least 1
-   * @param now whether they start whatever the load: then also who was full may be the best by now
-   * @param most how many to ask at most; 0 = nobody
+   * @param policy the placement policy
+   * @param home the node that owns the queue, which is never probed
+   * @param states the last known states of the eligible hosts
+   * @param invited whether the home holds a valid capacity offer from a host
+   * @param tasks the number of tasks to place, at least 1
+   * @param now true if the tasks start regardless of load, so that full hosts are candidates too
+   * @param most the maximum number of hosts to probe; 0 disables probing
    */
   public static List<NodeName> whom(
       BalancePolicy policy,
@@ -64,7 +68,7 @@ public final class ProbeSelector {
         .anyMatch(state -> state.name().equals(name) && state.ageMillis() > fresh);
   }
 
-  /** Whether no other could be better than the home, even if nothing ran there. */
+  /** True if no other host could beat the home, even if that host were idle. */
   private static boolean nobodyIsBetter(
       BalancePolicy policy,
       NodeName home,

@@ -4,11 +4,11 @@ import dev.mosey.policy.home.QueueHead;
 import dev.mosey.protocol.id.JobId;
 
 /**
- * Notices that what is next does not begin though a node has room for it, whatever the cause. Not
- * for several threads.
+ * Detects that the next task does not start although a node has capacity for it, whatever the
+ * cause. Not thread-safe.
  */
 public final class QueueStallDetector {
-  /** Much longer than what has room takes to leave the queue. */
+  /** Much longer than a task that fits normally stays in the queue. */
   private static final long PATIENCE_MILLIS = 10_000;
 
   private static final long PAUSE_MAX_MILLIS = 300_000;
@@ -17,7 +17,7 @@ public final class QueueStallDetector {
   private long sinceMillis;
   private long noticeAtMillis;
 
-  /** A task, each time that it comes into the queue. */
+  /** Identifies one stay of a task in the queue. */
   private record Next(JobId job, int task, long waitsSince) {
     static Next of(QueueHead head) {
       return new Next(head.id(), head.tasks().getFirst().from(), head.sinceMillis());
@@ -25,11 +25,10 @@ public final class QueueStallDetector {
   }
 
   /**
-   * One look at the queue; to be repeated.
+   * Checks the queue for a stall. Call this periodically.
    *
-   * @param first what is next and has room, or null
-   * @return whether it is time to do something about it: first after ten seconds, then in longer
-   *     and longer pauses
+   * @param first the next queue head that fits on some host, or null
+   * @return true if the caller should act: first after ten seconds, then at growing intervals
    */
   public boolean look(QueueHead first, long nowMillis) {
     Next now = first == null ? null : Next.of(first);
@@ -46,7 +45,7 @@ public final class QueueStallDetector {
     return true;
   }
 
-  /** For how long this job has stood still, milliseconds; 0 when that is not worth a word. */
+  /** Returns how long the job has been stalled, or 0 if that is below the threshold. */
   public long millis(JobId job, long nowMillis) {
     boolean stands = next != null && next.job().equals(job);
     long millis = stands ? nowMillis - sinceMillis : 0;

@@ -7,27 +7,27 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What starts whatever the load, by the host that it was given to within the last seconds, whether
- * it still runs there or not. Such programs come one by one and are often over before the next
- * comes: by load alone the home would get nearly all of them. Not for several threads.
+ * Counts the immediate placements of the last seconds per host, including tasks that have finished.
+ * Immediate tasks arrive one at a time and often finish before the next arrives, so by load alone
+ * the home would get nearly all of them. Not thread-safe.
  */
 public final class RecentPlacements {
   private static final long LATE_MILLIS = 10_000;
 
-  /** Oldest first; many may come in a second. */
+  /** Ordered oldest first for cheap expiry, because many may arrive per second. */
   private final Deque<Start> starts = new ArrayDeque<>();
 
   private final Map<NodeName, Integer> counts = new HashMap<>();
 
   private record Start(NodeName host, int tasks, long atMillis) {}
 
-  /** So many were given to that host. */
+  /** Records tasks placed on a host. */
   public void add(NodeName host, int tasks, long nowMillis) {
     starts.addLast(new Start(host, tasks, nowMillis));
     counts.merge(host, tasks, Integer::sum);
   }
 
-  /** How many each host was given; who got none is absent. */
+  /** Returns the number of recent placements by host, omitting hosts that have none. */
   public Map<NodeName, Integer> counts(long nowMillis) {
     while (!starts.isEmpty() && nowMillis - starts.getFirst().atMillis() > LATE_MILLIS) {
       Start old = starts.removeFirst();

@@ -13,38 +13,33 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a home wishes room to be kept for the first of its jobs that fits nowhere. Without that,
- * smaller ones behind it would take every slot as soon as it is free. What any free slot is enough
- * for needs no room kept: the next one is its own. Not for several threads.
+ * Selects the host on which a home requests a reservation for its first job that fits nowhere.
+ * Without a reservation, smaller jobs would take every freed slot and starve that job. A job that
+ * fits in any slot needs no reservation, because it gets the next free one. Not thread-safe.
  */
 public final class ReservationRequests {
   private JobId job;
   private NodeName host;
 
-  /** Where the room of an idle host was not enough for it, whatever the host's report says. */
+  /** Hosts on which the job did not fit even when they were idle, despite their reports. */
   private final Set<NodeName> inVain = new HashSet<>();
 
-  /**
-   * The host that is to keep room from now on, and for whom.
-   *
-   * @param head the job
-   * @param host where
-   */
+  /** A queue head and the host that should reserve capacity for it. */
   public record Wish(QueueHead head, NodeName host) {}
 
-  /** Whether any free slot will do for it. */
+  /** True if any free slot satisfies the request, apart from labels. */
   public static boolean isUsual(Resources request) {
     return request.cores() <= 1
         && request.withoutLabels().amounts().keySet().stream().allMatch(Resources.CORES::equals);
   }
 
   /**
-   * What to wish now. It stays with the same host as long as that can do it and keeps no room for
-   * another; else it goes where least is missing.
+   * Returns the reservation to request now. Keeps the current host while it is eligible and has no
+   * reservation for another job; otherwise selects the host with the smallest shortfall.
    *
-   * @param home where the queue is
-   * @param blocked what fits nowhere now, in order
-   * @param rooms every host on which jobs of this home may run, full ones too
+   * @param home the node that owns the queue
+   * @param blocked the heads that currently fit nowhere, in order
+   * @param rooms all hosts that may run this home's jobs, including full ones
    */
   public Optional<Wish> next(NodeName home, List<QueueHead> blocked, List<OfferedCapacity> rooms) {
     QueueHead head = blocked.isEmpty() ? null : blocked.getFirst();
@@ -69,7 +64,9 @@ public final class ReservationRequests {
     return host == null ? Optional.empty() : Optional.of(new Wish(head, host));
   }
 
-  /** The host that will be asked to keep room for a job for which none does yet. */
+  /**
+   * Returns the host that will be asked for a reservation, if the job needs one and has none yet.
+   */
   Optional<OfferedCapacity> firstHost(NodeName home, QueueHead head, List<OfferedCapacity> rooms) {
     boolean needless = head.now() || isUsual(head.spec().resources());
     return needless || rooms.stream().anyMatch(room -> room.keepsFor(head.id()))
@@ -100,7 +97,7 @@ public final class ReservationRequests {
         && PlacementObstacles.lasting(head.spec(), state) == null;
   }
 
-  /** How much of what it asks for is not there: 1 for each resource of which nothing is. */
+  /** Sums the missing fraction of each requested resource, plus 1 if no slot is free. */
   private static double missing(NodeState state, Resources request) {
     double missing = state.freeSlots() > 0 ? 0 : 1;
     for (Map.Entry<String, Double> amount : request.amounts().entrySet()) {

@@ -1,2 +1,5 @@
-/** Where waiting tasks start: invitations, matching, and whom to invite. Pure. */
+/**
+ * Placement of pending tasks: capacity offers, matching and backfill reservations. All code is
+ * pure.
+ */
 package dev.mosey.policy.place;

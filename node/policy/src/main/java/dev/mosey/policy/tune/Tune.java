@@ -5,9 +5,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** One tune: its name, unit, default, range and what it steers. This is the one table of them. */
+/**
+ * Defines all tunes (cluster-wide tuning parameters) with their unit, default, range and
+ * description.
+ */
 public enum Tune {
-  /** MOSIX's stability factor of 130 %, less the process itself. */
+  /** The default is MOSIX's stability factor of 130 %, minus the migrating process itself. */
   DIFFERENTIAL(
       "differential",
       "processes",
@@ -16,7 +19,7 @@ public enum Tune {
       100,
       "how much lower the target's load must still be after a migration, in units of the load that"
           + " one process adds there"),
-  /** Against ping-pong. */
+  /** Prevents tasks from bouncing between nodes. */
   RESIDENCY(
       "residency",
       "s",
@@ -24,7 +27,7 @@ public enum Tune {
       0,
       86_400,
       "minimum time that a task stays on a node after migrating there"),
-  /** Against herds. */
+  /** Limits the herd effect when many nodes pick the same target. */
   MOVES_PER_ROUND(
       "moves-per-round",
       "moves",
@@ -32,7 +35,7 @@ public enum Tune {
       0,
       1_000,
       "maximum number of migrations that a node starts per round"),
-  /** For nodes that join. */
+  /** Lets new or idle nodes fill up quickly. */
   BATCH_PER_ROUND(
       "batch-per-round",
       "moves",
@@ -40,7 +43,7 @@ public enum Tune {
       0,
       1_000,
       "maximum migrations per round when the targets are idle or have just joined"),
-  /** Against decisions from old news. */
+  /** Prevents decisions based on stale reports. */
   REPORT_AGE_MAX(
       "report-age-max",
       "s",
@@ -48,9 +51,8 @@ public enum Tune {
       0.5,
       3_600,
       "maximum age of a load report that a migration may be based on"),
-  /** How often. */
   ROUND("round", "s", 1, 0.2, 3_600, "interval between balancing rounds"),
-  /** Memory ushering begins. */
+  /** The low watermark for memory-driven migration, which MOSIX calls memory ushering. */
   MEMORY_LOW(
       "memory-low",
       "%",
@@ -59,7 +61,7 @@ public enum Tune {
       90,
       "free memory below which tasks migrate away regardless of load; no migration may push a"
           + " target below it"),
-  /** Memory ushering ends. */
+  /** The high watermark, at which memory-driven migration stops. */
   MEMORY_HIGH(
       "memory-high",
       "%",
@@ -67,7 +69,7 @@ public enum Tune {
       0,
       95,
       "free memory at which tasks stop migrating away; at least memory-low"),
-  /** Memory ushering before memory is used up. */
+  /** Triggers memory-driven migration before free memory runs out. */
   MEMORY_PRESSURE(
       "memory-pressure",
       "%",
@@ -76,17 +78,13 @@ public enum Tune {
       100,
       "memory stall time (PSI) above which checkpointable tasks migrate away and no task migrates"
           + " in; 100 = off"),
-  /** Lease of a live process. */
   LEASE_LIVE("lease.live", "s", 10, 2, 86_400, "lease duration for tasks with --move live"),
-  /** Lease of a checkpointing process. */
   LEASE_CHECKPOINT(
       "lease.checkpoint", "s", 10, 2, 86_400, "lease duration for tasks with --move checkpoint"),
-  /** Lease of a restartable process. */
   LEASE_RESTART(
       "lease.restart", "s", 10, 2, 86_400, "lease duration for tasks with --move restart"),
-  /** Lease of a process that would lose its work. */
+  /** Longer than the other leases, because expiry loses all of the task's work. */
   LEASE_NEVER("lease.never", "s", 600, 2, 604_800, "lease duration for tasks with --move never"),
-  /** Cost until measured. */
   COST_SETUP(
       "cost.setup",
       "s",
@@ -95,10 +93,8 @@ public enum Tune {
       3_600,
       "assumed fixed cost of a migration, excluding the transfer, until measured for the target"
           + " node"),
-  /** Cost of the image. */
   COST_BANDWIDTH(
       "cost.bandwidth", "MiB/s", 50, 0.001, 1_000_000, "assumed transfer rate for checkpoints"),
-  /** Net gain wanted. */
   COST_MARGIN(
       "cost.margin",
       "times",
@@ -106,7 +102,6 @@ public enum Tune {
       1,
       1_000,
       "minimum ratio of a migration's expected gain to its cost"),
-  /** Bound of the image. */
   COST_IMAGE_MAX(
       "cost.image-max",
       "MiB",
@@ -114,7 +109,6 @@ public enum Tune {
       0,
       1_000_000_000,
       "largest checkpoint that migrates automatically; larger ones only manually"),
-  /** Which policy. */
   POLICY(
       "policy",
       "name",
@@ -145,7 +139,7 @@ public enum Tune {
     this.meaning = meaning;
   }
 
-  /** The first word is the default. */
+  /** Creates a tune with a fixed set of choices, of which the first is the default. */
   Tune(String wireName, String unit, List<String> words, String meaning) {
     this.wireName = wireName;
     this.unit = unit;
@@ -156,48 +150,48 @@ public enum Tune {
     this.meaning = meaning;
   }
 
-  /** As in {@code tune --set NAME=VALUE}. */
+  /** Returns the name used in {@code tune --set NAME=VALUE}. */
   public String wireName() {
     return wireName;
   }
 
-  /** Unit of the value. */
+  /** Returns the unit of the value. */
   public String unit() {
     return unit;
   }
 
-  /** The value when it was never set. */
+  /** Returns the value that applies while the tune is not set. */
   public String defaultValue() {
     return defaultValue;
   }
 
-  /** What it steers. */
+  /** Returns the description shown to users. */
   public String meaning() {
     return meaning;
   }
 
-  /** What it may be, where that is a word; else empty. */
+  /** Returns the allowed choices, or an empty list for a numeric tune. */
   public List<String> words() {
     return words;
   }
 
-  /** The allowed values in words. */
+  /** Describes the allowed values for users. */
   public String range() {
     return words.isEmpty()
         ? format(minimum) + " to " + format(maximum)
         : String.join(" or ", words);
   }
 
-  /** The tune of that name. */
+  /** Looks up a tune by its user-facing name. */
   public static Optional<Tune> named(String name) {
     return Arrays.stream(values()).filter(tune -> tune.wireName.equals(name)).findFirst();
   }
 
   /**
-   * The value in its usual form: {@code 10}, {@code 10s}, {@code 2m}, {@code 5%} as the unit
-   * allows.
+   * Validates a value and returns its canonical form. Accepts suffixes that match the unit, as in
+   * {@code 10s}, {@code 2m} or {@code 5%}.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message if the value is invalid
    */
   public String normalise(String text) {
     String value = text.strip().toLowerCase(Locale.ROOT);

@@ -14,18 +14,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The tunes in force: what was set, over the defaults. A value that this version does not
- * understand, because a newer one set it, counts as not set and is passed on untouched.
+ * The effective tunes: explicit values over the defaults. A value from a newer version that this
+ * version cannot parse is treated as unset, but is still propagated unchanged.
  *
- * @param set as it spreads
+ * @param set the versioned explicit values that nodes exchange
  */
 public record Tunes(TuneSet set) {
   private static final double MIB = 1 << 20;
 
-  /** All defaults. */
+  /** The tunes with no explicit values. */
   public static final Tunes DEFAULTS = new Tunes(TuneSet.DEFAULTS);
 
-  /** The value in force, in its usual form. */
+  /** Returns the effective value in canonical form. */
   public String text(Tune tune) {
     String value = set.values().get(tune.wireName());
     if (value == null) {
@@ -38,29 +38,29 @@ public record Tunes(TuneSet set) {
     }
   }
 
-  /** Whether somebody has set it to something else than its default. */
+  /** True if the effective value differs from the default. */
   public boolean isSet(Tune tune) {
     return !text(tune).equals(tune.defaultValue());
   }
 
-  /** The number in force, in the tune's unit. */
+  /** Returns the effective value as a number in the tune's unit. */
   public double number(Tune tune) {
     return Double.parseDouble(text(tune));
   }
 
-  /** A duration in force, in milliseconds. */
+  /** Returns the effective value of a duration in milliseconds. */
   public long millis(Tune tune) {
     return Math.round(number(tune) * 1_000);
   }
 
-  /** A size or a speed in force, in bytes. */
+  /** Returns the effective value of a size in bytes, or of a rate in bytes per second. */
   public double bytes(Tune tune) {
     return number(tune) * MIB;
   }
 
   /**
-   * What is wrong with a wish, by name of the tune, one line each; empty when it may be set. An
-   * empty value asks for the default.
+   * Validates changes and returns a one-line error per invalid tune, or an empty map. An empty
+   * value resets a tune to its default.
    */
   public Map<String, String> refusals(Map<String, String> wish) {
     Map<String, String> refused = new TreeMap<>();
@@ -93,7 +93,7 @@ public record Tunes(TuneSet set) {
     return refused;
   }
 
-  /** A value as it is kept; empty when it is not, being the default. */
+  /** Returns the value to store, or an empty string for the default, which is not stored. */
   private static String usual(String name, String value) {
     if (Partners.isKey(name)) {
       return Partners.normalise(name, value);
@@ -103,21 +103,21 @@ public record Tunes(TuneSet set) {
     return usual.equals(tune.defaultValue()) ? "" : usual;
   }
 
-  /** The partner clusters, which spread with the tunes. */
+  /** Returns the partner clusters, whose settings are propagated with the tunes. */
   public Partners partners() {
     return Partners.of(set.values());
   }
 
-  /** {@link #with(Map, NodeName, String)} of nobody who is known. */
+  /** Calls {@link #with(Map, NodeName, String)} with an unknown user. */
   public Tunes with(Map<String, String> wish, NodeName by) {
     return with(wish, by, null);
   }
 
   /**
-   * The next version; only for a wish without refusals.
+   * Returns the next version with the changes applied. The changes must have passed validation.
    *
-   * @param by the node at which it is changed
-   * @param user who wants it; null when that is not known
+   * @param by the node on which the change is made
+   * @param user the requesting user, or null if unknown
    */
   public Tunes with(Map<String, String> wish, NodeName by, String user) {
     Map<String, String> values = new TreeMap<>(set.values());
@@ -133,7 +133,10 @@ public record Tunes(TuneSet set) {
     return new Tunes(new TuneSet(set.version() + 1, by, user, values));
   }
 
-  /** What differs from earlier ones, as {@code differential 0.3 -> 0.5, residency 5 -> 10}. */
+  /**
+   * Describes the changes since a version, as in {@code differential 0.3 -> 0.5, residency 5 ->
+   * 10}.
+   */
   public String changesSince(Tunes earlier) {
     Stream<String> tunes =
         Arrays.stream(Tune.values())
@@ -153,7 +156,7 @@ public record Tunes(TuneSet set) {
     return set.values().getOrDefault(key, "nothing");
   }
 
-  /** The whole table, as users see it. */
+  /** Returns all tunes as shown to users. */
   public List<TuneView> views() {
     return Arrays.stream(Tune.values())
         .map(

@@ -1,2 +1,2 @@
-/** The thresholds and measured costs that steer the balancer, in one table. Pure. */
+/** The tunes: cluster-wide thresholds and cost parameters for the balancer. All code is pure. */
 package dev.mosey.policy.tune;

@@ -4,14 +4,14 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * Measures how fast a core is, relative to the standard core: a mix of integer arithmetic, floating
- * point and memory that does not fit the nearest cache. Of many short stretches the best counts,
- * each by the processor time of its own thread: other work on the machine can only slow it down.
+ * Benchmarks a core relative to the standard core, with a mix of integer arithmetic, floating point
+ * and memory accesses that miss the L1 cache. Takes the best of many short trials, timed by thread
+ * CPU time, because other work on the machine can only slow a trial down.
  */
 public final class Calibration {
   /**
-   * Rounds a second on the standard core; a server core of 2020 has about this, with the simple
-   * compiler that the daemon's launcher asks for.
+   * The standard core's rate: roughly a 2020 server core with the C1 compiler, which the daemon's
+   * launcher selects.
    */
   static final double STANDARD_ROUNDS = 1_300;
 
@@ -24,7 +24,7 @@ public final class Calibration {
 
   private Calibration() {}
 
-  /** About one second of processor time; relative speed, rounded to a twentieth. */
+  /** Returns the relative speed, rounded to 0.05. Takes about one second of CPU time. */
   public static double measure() {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     long[] memory = new long[WORDS];
@@ -43,7 +43,7 @@ public final class Calibration {
     long spent;
     do {
       if (round(memory, rounds) == 0.5) {
-        memory[0]++; // never; but the compiler can't know, and so must compute it
+        memory[0]++; // Never reached; stops the JIT from eliminating the computation.
       }
       rounds++;
       spent = (counted ? threads.getCurrentThreadCpuTime() : System.nanoTime()) - start;

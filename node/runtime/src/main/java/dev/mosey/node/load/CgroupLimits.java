@@ -11,10 +11,9 @@ import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /**
- * What control groups leave to this process: quota of processor time, set of cores, memory, swap.
- * Both versions, found through {@code /proc/self/cgroup}; of all groups from this process's own up
- * to the root the tightest counts, for each of them. Limits are read rarely: they hardly ever
- * change.
+ * Reads this process's cgroup limits: CPU quota, cpuset, memory and swap. Supports cgroup v1 and
+ * v2, located through {@code /proc/self/cgroup}. For each resource, the tightest limit between the
+ * process's cgroup and the root applies. Limits seldom change, so they are reread infrequently.
  */
 final class CgroupLimits implements AutoCloseable {
   private final Path status;
@@ -29,7 +28,7 @@ final class CgroupLimits implements AutoCloseable {
   private double cores;
 
   /**
-   * Finds the groups.
+   * Locates the cgroups and reads their limits.
    *
    * @param processRoot usually {@code /proc}
    * @param systemRoot usually {@code /sys/fs/cgroup}
@@ -69,7 +68,7 @@ final class CgroupLimits implements AutoCloseable {
     }
   }
 
-  /** The group and all above it, as far as they are visible from here. */
+  /** Adds the cgroup and all of its ancestors that are visible under the mount. */
   private static void addGroups(Path mount, String group, List<Path> found) {
     Path path = mount.resolve(group.substring(group.startsWith("/") ? 1 : 0)).normalize();
     while (path != null && path.startsWith(mount)) {
@@ -80,7 +79,7 @@ final class CgroupLimits implements AutoCloseable {
     }
   }
 
-  /** Reads the limits again. */
+  /** Rereads the limits. */
   void read() {
     unreadLimits.clear();
     unreadLimits.addAll(unreadGroups);
@@ -123,27 +122,33 @@ final class CgroupLimits implements AutoCloseable {
     }
   }
 
-  /** Cores that may be used; 0 = no limit found. */
+  /** Returns the CPU limit in cores, or 0 if there is none. */
   double cores() {
     return cores;
   }
 
-  /** MiB of memory that may be used; {@link Long#MAX_VALUE} = no limit found. */
+  /** Returns the memory limit in MiB, or {@link Long#MAX_VALUE} if there is none. */
   long memoryMb() {
     return least(LimitedCgroup::memoryMb);
   }
 
-  /** MiB still free in the group that has least; {@link Long#MAX_VALUE} = no limit found. */
+  /**
+   * Returns the smallest memory headroom of any cgroup in MiB, or {@link Long#MAX_VALUE} if
+   * unlimited.
+   */
   long memoryFreeMb() {
     return least(LimitedCgroup::memoryFreeMb);
   }
 
-  /** MiB of swap that may be used; {@link Long#MAX_VALUE} = no limit found. */
+  /** Returns the swap limit in MiB, or {@link Long#MAX_VALUE} if there is none. */
   long swapMb() {
     return least(LimitedCgroup::swapMb);
   }
 
-  /** The same of which nothing is used; {@link Long#MAX_VALUE} = no limit found. */
+  /**
+   * Returns the smallest swap headroom of any cgroup in MiB, or {@link Long#MAX_VALUE} if
+   * unlimited.
+   */
   long swapFreeMb() {
     return least(LimitedCgroup::swapFreeMb);
   }
@@ -153,8 +158,8 @@ final class CgroupLimits implements AutoCloseable {
   }
 
   /**
-   * How processes stand still in the limited groups, in percent; -1 when none is limited or tells.
-   * There it is for want of what the group has, whatever the machine has besides.
+   * Returns the highest pressure (PSI) of the limited cgroups in percent, or -1 if none reports it.
+   * Processes stall at a cgroup's limit even if the machine has spare resources.
    */
   double pressure(String resource) {
     return limited.values().stream()
@@ -163,14 +168,14 @@ final class CgroupLimits implements AutoCloseable {
         .orElse(-1);
   }
 
-  /** What could not be read, and so counts as no limit. */
+  /** Returns an error message for each unreadable file. Such limits are treated as absent. */
   List<String> unread() {
     List<String> unread = new ArrayList<>(unreadLimits);
     limited.values().forEach(group -> unread.addAll(group.unread()));
     return unread;
   }
 
-  /** Null when there is no such file, as in groups without that controller. */
+  /** Returns null if the file is unreadable or missing, as in a cgroup without that controller. */
   private String text(Path file) {
     try {
       return Files.readString(file).strip();
@@ -182,7 +187,9 @@ final class CgroupLimits implements AutoCloseable {
     }
   }
 
-  /** {@code 150000 100000} is 1.5 cores; {@code max ...} and {@code -1 ...} are no limit. */
+  /**
+   * Parses a quota: {@code 150000 100000} is 1.5 cores; {@code max} and {@code -1} mean unlimited.
+   */
   private static double quota(String text) {
     if (text == null || text.startsWith("max") || text.startsWith("-1")) {
       return Double.MAX_VALUE;
@@ -193,7 +200,7 @@ final class CgroupLimits implements AutoCloseable {
     return quota > 0 && period > 0 ? quota / period : Double.MAX_VALUE;
   }
 
-  /** The cores that this process was bound to, by taskset or CPUAffinity= for instance. */
+  /** Returns the number of CPUs in the affinity mask, as set by taskset or CPUAffinity=. */
   private static double allowed(String status) {
     String word = "Cpus_allowed_list:";
     int at = status == null ? -1 : status.indexOf(word);
@@ -202,7 +209,7 @@ final class CgroupLimits implements AutoCloseable {
         : count(status.substring(at + word.length()).strip().lines().findFirst().orElse(""));
   }
 
-  /** {@code 0-3,6} are five cores; nothing is no limit. */
+  /** Counts the CPUs in a list: {@code 0-3,6} has five. An empty list means unlimited. */
   private static double count(String list) {
     if (list == null || list.isEmpty()) {
       return Double.MAX_VALUE;

@@ -16,32 +16,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The GPUs of this machine, by what the drivers of NVIDIA and AMD tell under {@code /proc} and
- * {@code /sys}. Where both makers' are, only NVIDIA's: a program for AMD's would obey the variable
- * that hides those, too.
+ * Detects this machine's GPUs from the NVIDIA and AMD driver files in {@code /proc} and {@code
+ * /sys}. If both vendors are present, only NVIDIA GPUs are reported, because AMD programs also obey
+ * the environment variable that hides NVIDIA GPUs.
  *
- * @param names {@code cuda:} or {@code rocr:}, and by what the libraries of the maker know each
- * @param labels the models, and how much memory they have where that is known: {@code gpu-80gb}
+ * @param names each GPU's id in the vendor's libraries, prefixed with {@code cuda:} or {@code
+ *     rocr:}
+ * @param labels the models and, if known, memory sizes such as {@code gpu-80gb}
  */
 public record GpuProbe(List<String> names, Set<String> labels) {
   private static final Pattern UUID = Pattern.compile("GPU-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]+");
 
-  /** {@code NVIDIA H100 80GB HBM3}: the driver says nothing else of the memory. */
+  /** The driver reports memory only in the model name, as in {@code NVIDIA H100 80GB HBM3}. */
   private static final Pattern MEMORY = Pattern.compile("(?<![0-9])([0-9]+) ?GB");
 
-  /** Memory of the GPU itself, as the kernel numbers kinds of it. */
+  /** The kernel's heap types for the GPU's own memory. */
   private static final Set<String> OWN_MEMORY = Set.of("1", "2");
 
   private record Gpu(String id, String model, long gigabytes) {}
 
-  /** Those below this directory, which is {@code /} but in tests. */
+  /** Detects the GPUs under the given root directory, which is {@code /} except in tests. */
   public static GpuProbe of(Path root) {
     List<Gpu> nvidia = nvidia(root);
     return nvidia.isEmpty() ? of("rocr:", amd(root)) : of("cuda:", nvidia);
   }
 
   private static GpuProbe of(String maker, List<Gpu> gpus) {
-    // A list has either numbers or unique names in it.
+    // A device list cannot mix indexes and UUIDs.
     boolean named = gpus.stream().allMatch(gpu -> gpu.id() != null);
     List<String> names = new ArrayList<>();
     Set<String> labels = new TreeSet<>();
@@ -61,13 +62,13 @@ public record GpuProbe(List<String> names, Set<String> labels) {
     List<Gpu> found = new ArrayList<>();
     for (Path gpu : in(root.resolve("proc/driver/nvidia/gpus"))) {
       Map<String, String> told = told(gpu.resolve("information"), ":");
-      // A container sees them all here, and can use those whose files it has.
+      // A container sees all GPUs in /proc, but can use only those with a device file.
       Path device = root.resolve("dev/nvidia" + told.get("Device Minor"));
       if (Files.exists(device) && !told.getOrDefault("GPU Excluded", "No").equals("Yes")) {
         String id = told.getOrDefault("GPU UUID", "");
         String model = told.getOrDefault("Model", "");
         Matcher memory = MEMORY.matcher(model);
-        // Before its first use it may have question marks there.
+        // The UUID may contain question marks until the GPU is first used.
         String known = UUID.matcher(id).matches() ? id : null;
         found.add(new Gpu(known, model, memory.find() ? Long.parseLong(memory.group(1)) : 0));
       }
@@ -81,7 +82,7 @@ public record GpuProbe(List<String> names, Set<String> labels) {
       return found;
     }
     for (Path node : in(root.resolve("sys/class/kfd/kfd/topology/nodes"))) {
-      if (!text(node.resolve("gpu_id")).matches("0?")) { // the processor has 0
+      if (!text(node.resolve("gpu_id")).matches("0?")) { // CPU nodes have id 0.
         String id = told(node.resolve("properties"), " ").getOrDefault("unique_id", "0");
         long bytes = 0;
         for (Path bank : in(node.resolve("mem_banks"))) {
@@ -100,7 +101,7 @@ public record GpuProbe(List<String> names, Set<String> labels) {
     return found;
   }
 
-  /** In the order of their numbers, which need not be as long as each other. */
+  /** Lists a directory in numeric order. Returns an empty list if the directory is unreadable. */
   private static List<Path> in(Path directory) {
     List<Path> entries = new ArrayList<>();
     try (DirectoryStream<Path> listed = Files.newDirectoryStream(directory)) {

@@ -8,9 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A small file of the kernel that is read again and again: it stays open, and every reading begins
- * at its start, which makes the kernel write it anew. Where it can't be read, that is remembered
- * and not tried again for a while.
+ * A small kernel pseudo-file that is polled. The file stays open, and each read starts at offset 0,
+ * which makes the kernel regenerate the contents. After a failure, reads are skipped for a while.
  */
 final class KernelFile implements AutoCloseable {
   private static final int BYTES_MAX = 16 * 1024;
@@ -26,7 +25,7 @@ final class KernelFile implements AutoCloseable {
     this.path = path;
   }
 
-  /** Its beginning, up to 16 KiB; null when it can't be read. */
+  /** Returns the first 16 KiB of the file, or null if it cannot be read. */
   String read() {
     if (skip > 0) {
       skip--;
@@ -52,7 +51,7 @@ final class KernelFile implements AutoCloseable {
     }
   }
 
-  /** One line for users: what could not be read, and why. */
+  /** Formats a read failure as a one-line message for users. */
   static String failure(Path path, IOException e) {
     return path
         + ": "
@@ -63,7 +62,7 @@ final class KernelFile implements AutoCloseable {
         };
   }
 
-  /** Why it could not be read the last time, or null. */
+  /** Returns the error message of the last read, or null if it succeeded. */
   String failure() {
     return failure;
   }
@@ -74,7 +73,7 @@ final class KernelFile implements AutoCloseable {
       try {
         channel.close();
       } catch (IOException nothingWasWritten) {
-        // It was only read: there is nothing that could be lost.
+        // The file is read-only, so no data can be lost.
       }
       channel = null;
     }

@@ -1,10 +1,10 @@
 package dev.mosey.node.load;
 
-/** Finds numbers in the kernel's texts without throwing. */
+/** Parses numbers from kernel pseudo-files without throwing exceptions. */
 final class KernelText {
   private KernelText() {}
 
-  /** A whole number, or -1 for anything else. */
+  /** Parses an integer, or returns -1 if the text is not one. */
   static long number(String text) {
     try {
       return Long.parseLong(text.strip());
@@ -13,7 +13,7 @@ final class KernelText {
     }
   }
 
-  /** The whole number that follows a word at the beginning of a line, or -1. */
+  /** Returns the integer that follows the key at the start of a line, or -1. */
   static long after(String text, String word) {
     int at = text.startsWith(word) ? 0 : text.indexOf("\n" + word);
     if (at < 0) {
@@ -30,7 +30,7 @@ final class KernelText {
     return number(text.substring(from, to));
   }
 
-  /** The figure after {@code avg10=} in the first line of a pressure file, or -1. */
+  /** Returns the {@code avg10} value in the first line of a PSI file, or -1. */
   static double pressure(String text) {
     int at = text == null ? -1 : text.indexOf("avg10=");
     if (at < 0) {

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A control group that limits memory or processor time: what is left there of its memory and swap,
- * and how long its processes stand still for want of something. Its files stay open.
+ * Reads the free memory, free swap and pressure (PSI) of a cgroup that has a memory or CPU limit.
+ * The cgroup's files stay open between samples.
  */
 final class LimitedCgroup implements AutoCloseable {
-  /** More than any machine has: no limit. */
+  /** Limits of this size or more exceed any machine's memory and mean unlimited. */
   static final long NO_LIMIT = 1L << 60;
 
   private static final long MIB = 1 << 20;
@@ -25,7 +25,7 @@ final class LimitedCgroup implements AutoCloseable {
   private long memoryBytes = NO_LIMIT;
   private long swapBytes = NO_LIMIT;
 
-  /** The group in this directory, of version 1 or 2. */
+  /** Creates a reader for the v1 or v2 cgroup in the given directory. */
   LimitedCgroup(Path group, boolean versionOne) {
     this.versionOne = versionOne;
     this.usage =
@@ -42,7 +42,7 @@ final class LimitedCgroup implements AutoCloseable {
     }
   }
 
-  /** What it may use of both; {@link #NO_LIMIT} or more = as much as there is. */
+  /** Sets the limits in bytes. {@link #NO_LIMIT} or more means unlimited. */
   void limit(long memory, long swap) {
     memoryBytes = memory;
     swapBytes = swap;
@@ -60,7 +60,10 @@ final class LimitedCgroup implements AutoCloseable {
     return bytes >= NO_LIMIT ? Long.MAX_VALUE : bytes / MIB;
   }
 
-  /** Free under its limit, file cache counted as free; {@link Long#MAX_VALUE} = no limit. */
+  /**
+   * Returns the headroom below the memory limit, counting inactive page cache as free, or {@link
+   * Long#MAX_VALUE} if unlimited.
+   */
   long memoryFreeMb() {
     String used = memoryBytes >= NO_LIMIT ? null : usage.read();
     if (used == null) {
@@ -76,10 +79,10 @@ final class LimitedCgroup implements AutoCloseable {
     return left(memoryBytes, KernelText.number(used) - Math.max(0, cache));
   }
 
-  /** Free of the swap that it may use; {@link Long#MAX_VALUE} = no limit. */
+  /** Returns the headroom below the swap limit, or {@link Long#MAX_VALUE} if unlimited. */
   long swapFreeMb() {
     String used = swapBytes >= NO_LIMIT ? null : swapUsage.read();
-    String memory = used == null || !versionOne ? "0" : usage.read(); // there it is a sum of both
+    String memory = used == null || !versionOne ? "0" : usage.read(); // v1 reports memory + swap.
     return used == null || memory == null
         ? Long.MAX_VALUE
         : left(swapBytes, KernelText.number(used) - KernelText.number(memory));
@@ -89,7 +92,10 @@ final class LimitedCgroup implements AutoCloseable {
     return Math.max(0, limit - Math.max(0, used)) / MIB;
   }
 
-  /** PSI some avg10 in percent of {@code cpu}, {@code memory} or {@code io}; -1 unknown. */
+  /**
+   * Returns PSI "some avg10" in percent for {@code cpu}, {@code memory} or {@code io}; -1 if
+   * unknown.
+   */
   double pressure(String resource) {
     KernelFile file = pressures.get(resource);
     return file == null ? -1 : KernelText.pressure(file.read());
@@ -101,7 +107,7 @@ final class LimitedCgroup implements AutoCloseable {
     return files;
   }
 
-  /** What could not be read the last time, and why. */
+  /** Returns an error message for each file whose last read failed. */
   List<String> unread() {
     return files().stream().map(KernelFile::failure).filter(why -> why != null).toList();
   }

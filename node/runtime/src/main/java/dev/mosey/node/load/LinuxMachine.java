@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Samples a Linux machine: {@code loadavg} for the run queue, {@code meminfo}, {@code pressure/*},
- * and what control groups leave. Its files stay open; one sample costs a few hundred microseconds.
- * Not for several threads.
+ * Samples a Linux machine from {@code loadavg} (the run queue), {@code meminfo}, {@code pressure/*}
+ * and cgroup limits. The files stay open, so a sample takes a few hundred microseconds. Not
+ * thread-safe.
  */
 public final class LinuxMachine implements MachineProbe {
   private static final int LIMITS_EVERY = 30;
@@ -31,12 +31,12 @@ public final class LinuxMachine implements MachineProbe {
   private int cores;
   private int samples;
 
-  /** This machine. */
+  /** Creates a probe for the local machine. */
   public LinuxMachine() {
     this(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
   }
 
-  /** The machine that these two trees describe. */
+  /** Creates a probe that reads the given procfs and cgroup trees. */
   LinuxMachine(Path processRoot, Path cgroupRoot) {
     this.processRoot = processRoot;
     this.loadAverage = new KernelFile(processRoot.resolve("loadavg"));
@@ -49,7 +49,7 @@ public final class LinuxMachine implements MachineProbe {
     this.cores = countCores(processRoot);
   }
 
-  /** This machine's name as the kernel has it; {@code localhost} when it can't be read. */
+  /** Returns the kernel's host name, or {@code localhost} if it cannot be read. */
   public static String hostName() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -58,7 +58,10 @@ public final class LinuxMachine implements MachineProbe {
     }
   }
 
-  /** How many threads want each core: now or over the last minute, whichever is more. */
+  /**
+   * Returns the runnable threads per core: the current count or the one-minute average, whichever
+   * is higher.
+   */
   public static double crowd() {
     return crowd(Path.of("/proc"));
   }
@@ -108,13 +111,17 @@ public final class LinuxMachine implements MachineProbe {
         unread);
   }
 
-  /** Of the control groups that limit this node, else of the machine. */
+  /**
+   * Returns the pressure of the cgroups that limit this node, or else that of the whole machine.
+   */
   private double pressure(String resource, KernelFile machine) {
     double here = limits.pressure(resource);
     return here >= 0 ? here : KernelText.pressure(machine.read());
   }
 
-  /** {@code 0.20 0.18 0.12 3/80 11206}: three run or could, and this thread is one of them. */
+  /**
+   * Parses the runnable count and excludes this thread: {@code 0.20 0.18 0.12 3/80 11206} yields 2.
+   */
   private static int running(String text) {
     if (text == null) {
       return 0;
@@ -124,7 +131,7 @@ public final class LinuxMachine implements MachineProbe {
     return slash < 0 ? 0 : (int) Math.max(0, KernelText.number(words[3].substring(0, slash)) - 1);
   }
 
-  /** What the machine says or its groups leave, whichever is less; 0 when neither tells. */
+  /** Returns the smaller of a meminfo value and the cgroup limit, or 0 if neither is known. */
   private static long leastMb(String text, String word, long limitMb) {
     long kib = text == null ? -1 : KernelText.after(text, word);
     long least = Math.min(kib < 0 ? Long.MAX_VALUE : kib / 1024, limitMb);
@@ -139,12 +146,15 @@ public final class LinuxMachine implements MachineProbe {
         return (int) found;
       }
     } catch (IOException | RuntimeException unreadable) {
-      // Then the virtual machine's word has to do.
+      // Fall back to the JVM's processor count.
     }
     return Runtime.getRuntime().availableProcessors();
   }
 
-  /** The kernel's life, hashed: nodes of one machine recognise each other, others learn nothing. */
+  /**
+   * Hashes the kernel's boot id, so that nodes on one machine recognise each other without
+   * revealing it.
+   */
   private String identify() {
     try {
       byte[] boot = Files.readAllBytes(processRoot.resolve("sys/kernel/random/boot_id"));

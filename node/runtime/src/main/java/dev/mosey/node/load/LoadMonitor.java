@@ -39,33 +39,34 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Samples this machine, spreads what it knows by gossip, keeps the table of loads and the tunes.
+ * The actor that samples this machine, gossips load reports, and maintains the load table and
+ * tunes.
  *
- * <p>One state. Each second it samples and tells the scheduler the table; each half second it sends
- * a window of the freshest reports to one other node. What others say replaces what is older. A
- * change of the tunes is kept, told to the scheduler, and travels with the gossip.
+ * <p>By default, the monitor takes a sample and publishes the table to the scheduler every second,
+ * and sends the freshest reports to one peer every half second. Received reports replace older
+ * ones. Changed tunes are persisted, passed to the scheduler and propagated by gossip.
  */
 public final class LoadMonitor {
 
-  /** What a load monitor understands. */
+  /** A message to the load monitor. */
   public sealed interface Command {}
 
   /** A gossip message. */
   public record Received(Envelope envelope) implements Command {}
 
-  /** Own bodies, at once and without lag. */
+  /** Reports a change in the local workloads without waiting for the next sample. */
   public record GuestsChanged(ProcessHost.Guests guests) implements Command {}
 
   /**
-   * What waits at this node's home.
+   * Reports the state of the local home's queue.
    *
-   * @param waiting how many tasks
-   * @param headPriority priority of the best of them; 0 when none waits
-   * @param headSinceMillis since when it waits, epoch milliseconds
+   * @param waiting the number of pending tasks
+   * @param headPriority the priority of the first job, or 0 if the queue is empty
+   * @param headSinceMillis when the first job was queued, in epoch milliseconds
    */
   public record QueueChanged(long waiting, int headPriority, long headSinceMillis)
       implements Command {
-    /** As that home says it. */
+    /** Summarizes the home's queue. */
     public static QueueChanged of(Home.Queue queue) {
       return queue.heads().isEmpty()
           ? new QueueChanged(queue.waiting(), 0, 0)
@@ -76,41 +77,41 @@ public final class LoadMonitor {
     }
   }
 
-  /** What users have used by jobs of this node's home, and what those have and want now. */
+  /** Reports each user's fair-share usage and running and pending work at the local home. */
   public record UseChanged(Map<String, Double> users, Map<String, UserLoad> loads)
       implements Command {}
 
-  /** What would start next at this node's home, or null. */
+  /** Reports the job that the local home would start next, or null. */
   public record NextChanged(NextJob next) implements Command {}
 
-  /** This node's switch, as it is to be gossiped. */
+  /** Sets the mode that this node gossips. */
   public record ModeChanged(Mode mode) implements Command {}
 
-  /** Which nodes are members and which of them do not answer now. */
+  /** Reports the current members and which of them are unreachable. */
   public record MembersChanged(Set<NodeName> members, Set<NodeName> unreachable)
       implements Command {}
 
   /**
-   * Changes tunes for the whole cluster, all of them or none.
+   * Changes tunes for the whole cluster atomically.
    *
-   * @param values by name; an empty value sets the default again
-   * @param user who wants it, for the ledger
-   * @param replyTo gets the set in force, or the refusals
+   * @param values the new values by name; an empty value restores the default
+   * @param user the requesting user, for the move ledger
+   * @param replyTo receives the effective tunes and any validation errors
    */
   public record SetTunes(Map<String, String> values, String user, ActorRef<TunesAnswer> replyTo)
       implements Command {}
 
-  /** How fast its cores are from now on, kept over restarts; answered when it is. */
+  /** Sets and persists this node's CPU speed. The reply is sent once the speed is in effect. */
   public record SetSpeed(double speed, ActorRef<Double> replyTo) implements Command {}
 
-  /** Reads what it knows; the function must be quick and must not keep the view. */
+  /** Queries the monitor's state. The function must be fast and must not retain the view. */
   public record Read<T>(Function<LoadView, T> question, ActorRef<T> replyTo) implements Command {}
 
   /**
-   * What came of a change of tunes.
+   * The result of a request to change tunes.
    *
-   * @param tunes in force now
-   * @param refused by name of the tune, why in one line; when there is one, nothing was changed
+   * @param tunes the tunes now in effect
+   * @param refused a one-line error per invalid tune; if not empty, nothing was changed
    */
   public record TunesAnswer(TuneSet tunes, Map<String, String> refused) {}
 
@@ -125,20 +126,18 @@ public final class LoadMonitor {
   private record Calibrated(double speed) implements Command {}
 
   /**
-   * What it works with.
+   * The dependencies of the load monitor.
    *
-   * @param settings of its section
-   * @param post to the other nodes
-   * @param machine to sample; closed with the actor
-   * @param kept what it keeps over restarts
-   * @param setSpeed speed that was set; empty = measured once
-   * @param calibration measures the speed; called once at most, on a thread of its own
-   * @param clock for ages
-   * @param wall for what users see
-   * @param random for whom to tell
-   * @param loads told the table after every change that counts
-   * @param tunes told the tunes in force, at the start and when they change
-   * @param use told what users have used at all other homes, when that changes
+   * @param machine the probe to sample; closed when the actor stops
+   * @param kept the state that persists across restarts
+   * @param setSpeed the configured CPU speed; if empty, the speed is measured once
+   * @param calibration measures the speed; called at most once, on a dedicated thread
+   * @param clock the monotonic clock, for report ages
+   * @param wall the wall clock, for times shown to users
+   * @param random selects gossip recipients
+   * @param loads receives the load table after each significant change
+   * @param tunes receives the effective tunes at startup and on every change
+   * @param use receives the users' usage at all other homes when it changes
    */
   public record Parts(
       LoadSettings settings,
@@ -154,13 +153,15 @@ public final class LoadMonitor {
       Consumer<TuneSet> tunes,
       BiConsumer<Map<String, Double>, Map<String, UserLoad>> use) {}
 
-  /** Speed until it is known. */
+  /** The speed that is assumed until calibration completes. */
   private static final double STANDARD_SPEED = 1;
 
-  /** Reports of nodes on the same machine older than this do not count as bodies there. */
+  /** Other nodes on the same machine are not counted if their reports are older than this. */
   private static final long SIBLING_AGE_MAX_MILLIS = 15_000;
 
-  /** How many nodes hear at once of what must not wait for its turn, beside the usual gossip. */
+  /**
+   * The number of peers that receive an urgent update immediately, in addition to regular gossip.
+   */
   private static final int TOLD_AT_ONCE = 3;
 
   private final ActorContext<Command> context;
@@ -183,7 +184,7 @@ public final class LoadMonitor {
   private long reportsMerged;
   private long samples;
 
-  /** Starts sampling and gossiping at once. */
+  /** Creates the actor, which starts sampling and gossiping immediately. */
   public static Behavior<Command> create(Parts parts) {
     return Behaviors.setup(
         context ->
@@ -246,7 +247,7 @@ public final class LoadMonitor {
       case ModeChanged m -> {
         own.mode(m.mode());
         refresh();
-        tellSome(); // who does not know would send work to a closed node, and none to an open one
+        tellSome(); // Otherwise peers would keep using a closed node or avoiding an open one.
       }
       case MembersChanged m -> membersChanged(m);
       case SetTunes m -> setTunes(m);
@@ -313,7 +314,6 @@ public final class LoadMonitor {
     }
   }
 
-  /** Whether it is another member that answers. */
   private boolean answers(NodeName name) {
     return !name.equals(self) && members.contains(name) && !unreachable.contains(name);
   }
@@ -323,7 +323,7 @@ public final class LoadMonitor {
     long now = parts.clock().millis();
     table.merge(own.report(parts.wall().millis()), now);
     refreshSoon();
-    // Where only short work comes and goes a node is empty all the time.
+    // Rate-limited, because a node that runs only short tasks becomes idle constantly.
     if (emptied && now - lastEmptiedMillis >= parts.settings().gossipInterval().toMillis()) {
       lastEmptiedMillis = now;
       tellSome();
@@ -332,7 +332,7 @@ public final class LoadMonitor {
     }
   }
 
-  /** The scheduler hears what the table says now: at once, or when the pause since then is over. */
+  /** Publishes the load table to the scheduler as soon as the rate limit allows. */
   private void refreshSoon() {
     long left =
         lastRefreshMillis + parts.settings().newsPause().toMillis() - parts.clock().millis();
@@ -343,7 +343,7 @@ public final class LoadMonitor {
     }
   }
 
-  /** A new report of this node, into the table and to the scheduler. */
+  /** Creates a new local report, stores it and publishes the load table to the scheduler. */
   private void refresh() {
     long now = parts.clock().millis();
     long wall = parts.wall().millis();
@@ -390,7 +390,7 @@ public final class LoadMonitor {
                 use.window(parts.random())));
   }
 
-  /** Something changed that others should hear of before the next step, but not in a flood. */
+  /** Gossips a change before the next regular step, unless the rate limit forbids it. */
   private void stepSoon() {
     if (parts.clock().millis() - lastStepMillis >= parts.settings().newsPause().toMillis()) {
       step();
@@ -421,14 +421,14 @@ public final class LoadMonitor {
     }
     news.use().stream().filter(u -> members.contains(u.home().node())).forEach(use::merge);
     if (room && own.runsAny()) {
-      refreshSoon(); // what runs here may gain by it, and every second counts
+      refreshSoon(); // Local tasks may benefit from the freed capacity, so do not wait.
     }
     if (news.tunes().beats(tunes.set())) {
       adopt(new Tunes(news.tunes()));
     }
   }
 
-  /** Whether a core has nothing to do any more, or the node takes part again. */
+  /** True if one of the node's cores has become idle or the node's mode has changed. */
   private static boolean makesRoom(LoadReport before, LoadReport now) {
     return now.running() < Math.min(before.running(), now.cores())
         || !now.mode().equals(before.mode());
@@ -472,7 +472,7 @@ public final class LoadMonitor {
             changed.set().values());
   }
 
-  /** Not on a dispatcher's thread: a second of computing would hold up other actors. */
+  /** Calibrates on a dedicated thread, because a second of CPU work would block the dispatcher. */
   private void calibrate() {
     ActorRef<Command> me = context.getSelf();
     Thread thread =

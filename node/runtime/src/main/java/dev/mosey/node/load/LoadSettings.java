@@ -4,18 +4,18 @@ import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
- * How a node samples and gossips. See {@code mosd.load} in {@code reference.conf}.
+ * The settings for load sampling and gossip. See {@code mosd.load} in {@code reference.conf}.
  *
- * @param sampleInterval between two samples of the machine
- * @param gossipInterval between two steps of gossip
- * @param newsPause least time between two hurried tellings, to other nodes or to the scheduler
- * @param averageAgeSteps wanted average age of what is known, in steps
- * @param windowMin fewest reports in a message
- * @param windowMax most reports in a message
- * @param tableCapacity most nodes that are remembered
- * @param urgentRepeats how often a changed mode goes first
- * @param cores that this node counts as its own; 0 = find out
- * @param calibrationDelay from the start to the measurement of speed
+ * @param sampleInterval the time between samples of the machine
+ * @param gossipInterval the time between gossip steps
+ * @param newsPause the minimum time between event-triggered updates to peers or the scheduler
+ * @param averageAgeSteps the target average age of reports, in gossip steps
+ * @param windowMin the minimum number of reports per message
+ * @param windowMax the maximum number of reports per message
+ * @param tableCapacity the maximum number of nodes in the load table
+ * @param urgentRepeats the number of messages in which a mode change takes priority
+ * @param cores this node's core count; 0 detects it
+ * @param calibrationDelay the time from startup to the CPU speed measurement
  */
 public record LoadSettings(
     Duration sampleInterval,
@@ -30,7 +30,7 @@ public record LoadSettings(
     Duration calibrationDelay) {
   private static final int WINDOW_MOST = 160;
 
-  /** Reads the section; what is wrong goes to its problems. */
+  /** Parses the section and records invalid values as configuration problems. */
   public static LoadSettings read(ConfigSection section) {
     LoadSettings settings =
         new LoadSettings(

@@ -5,14 +5,13 @@ import dev.mosey.protocol.load.LoadReport;
 import java.util.List;
 
 /**
- * The table of loads at one moment.
+ * An immutable snapshot of the load table.
  *
- * @param own this node's report, as others get it
- * @param belief the same with the load that this node uses about itself: what its own decisions to
- *     send are made from
- * @param others the other members that answer, with their ages at that moment
- * @param use what users have used at all homes
- * @param atMillis that moment, on the boot clock
+ * @param own this node's report as sent to peers
+ * @param belief this node's report with its internal load, which drives outgoing migrations
+ * @param others the other reachable members, with report ages as of the snapshot
+ * @param use the fair-share usage at all homes
+ * @param atMillis the time of the snapshot on the boot clock
  */
 public record LoadSnapshot(
     LoadReport own, LoadReport belief, List<Known> others, ClusterUsage use, long atMillis) {
@@ -21,10 +20,10 @@ public record LoadSnapshot(
   }
 
   /**
-   * One other node.
+   * The load of another node.
    *
-   * @param report its freshest
-   * @param forMillis for how long it has been known in its present session
+   * @param report the node's latest report
+   * @param forMillis how long the node has been known in its current session
    */
   public record Known(LoadReport report, long forMillis) {}
 }

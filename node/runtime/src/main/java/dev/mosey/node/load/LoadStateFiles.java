@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a load monitor keeps over restarts in the data directory: the tunes and the measured speed.
- * A file that can't be read or written costs no more than its content: it is said in the log.
+ * Persists the load monitor's tunes and measured CPU speed in the data directory. Read and write
+ * failures are logged and are not fatal.
  *
- * <p>The speed is a property of the machine: the first node that measures it leaves it where the
- * user's other nodes on this machine find it, so that all of them count alike.
+ * <p>The speed is a property of the machine. The first node to measure it stores it in a shared
+ * file, so that all of the user's nodes on this machine use the same value.
  */
 public final class LoadStateFiles {
   private static final Logger LOG = LoggerFactory.getLogger(LoadStateFiles.class);
@@ -36,11 +36,11 @@ public final class LoadStateFiles {
   private final Path machineSpeed;
 
   /**
-   * In that directory.
+   * Locates the state files.
    *
-   * @param dataDirectory of this node, which exists
-   * @param shared directory of the user's nodes, possibly on several machines
-   * @param hostName of this machine
+   * @param dataDirectory this node's data directory, which must exist
+   * @param shared the directory shared by the user's nodes, possibly across machines
+   * @param hostName this machine's host name
    */
   public LoadStateFiles(Path dataDirectory, Path shared, String hostName) {
     this.tunes = new AtomicFile(dataDirectory.resolve("tunes"));
@@ -48,7 +48,7 @@ public final class LoadStateFiles {
     this.machineSpeed = shared.resolve("speed-" + hostName.replaceAll("[^A-Za-z0-9.-]", "_"));
   }
 
-  /** The tunes last kept, or the defaults. */
+  /** Returns the saved tunes, or the defaults. */
   TuneSet tunes() {
     return read(tunes)
         .map(
@@ -67,7 +67,7 @@ public final class LoadStateFiles {
     write(tunes, new String(Json.bytes(set), UTF_8));
   }
 
-  /** The speed measured at an earlier start, or by another node of this machine. */
+  /** Returns the speed saved by an earlier run or by another node on this machine. */
   OptionalDouble speed() {
     OptionalDouble own = number(read(speed).orElse(""));
     if (own.isPresent()) {
@@ -81,8 +81,9 @@ public final class LoadStateFiles {
   }
 
   /**
-   * The speed of this machine, measured unless one of its nodes has done so. Blocks, also while
-   * another node measures: thirty that start together would take half a minute of processor time.
+   * Returns this machine's speed, measuring it unless another node already has. Blocks on a file
+   * lock while another node measures; otherwise thirty nodes starting together would use 30 s of
+   * CPU time.
    */
   double machineSpeed(DoubleSupplier measure) {
     OptionalDouble known = OptionalDouble.empty();
@@ -99,7 +100,7 @@ public final class LoadStateFiles {
     return known.orElseGet(measure);
   }
 
-  /** Keeps the speed of this node: its machine's, or one that somebody set for it alone. */
+  /** Saves this node's speed, whether measured or set manually. */
   void set(double wanted) {
     write(speed, wanted + "\n");
   }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a load monitor knows, for readers; valid only while the question is asked. */
+/** A read-only view of the load monitor's state, valid only while the query function runs. */
 public record LoadView(
     NodeName self,
     LoadTable table,
@@ -27,20 +27,20 @@ public record LoadView(
     long bootMillis,
     long wallMillis,
     Map<String, Double> counters) {
-  /** This node's newest report of itself. */
+  /** Returns this node's latest report. */
   public LoadReport own() {
     return table.get(self, bootMillis);
   }
 
   /**
-   * The load that this node uses about itself: it rises slowly and falls at once; 1.0 = every core
-   * is busy once.
+   * Returns the load used for this node's own decisions, which rises slowly and falls immediately.
+   * 1.0 means one runnable process per core.
    */
   public double ownLoad() {
     return owned.belief(wallMillis).load();
   }
 
-  /** Every node in the table, this one first, the others by name; each with its age now. */
+  /** Returns all reports with their current ages: this node's first, then the others by name. */
   public List<LoadReport> reports() {
     List<LoadReport> reports = new ArrayList<>(table.all(bootMillis));
     reports.sort(
@@ -50,23 +50,26 @@ public record LoadView(
   }
 
   /**
-   * How many tasks waited at a home when it was last heard of, also one that is away; 0 = unknown.
+   * Returns the last reported pending task count of a home, even an unreachable one, or 0 if
+   * unknown.
    */
   public long waitingAt(NodeName home) {
     return table.waitingAt(home);
   }
 
-  /** The tunes in force, as they spread. */
+  /** Returns the effective tunes in the form that is gossiped. */
   public TuneSet tuneSet() {
     return inForce.set();
   }
 
-  /** Every tune with its value, unit, default, range and meaning, in the order of the table. */
+  /**
+   * Returns all tunes with their value, unit, default, range and description, in declaration order.
+   */
   public List<TuneView> tunes() {
     return inForce.views();
   }
 
-  /** What could not be read of this machine, and why, one line each. */
+  /** Returns a one-line error for each kernel file that could not be read. */
   public List<String> unread() {
     return owned.unread();
   }
@@ -91,7 +94,9 @@ public record LoadView(
     return metrics;
   }
 
-  /** What this node knows of itself is always fresh, and in a small cluster a large part of all. */
+  /**
+   * Excludes the local report, which is always fresh and would skew the average in a small cluster.
+   */
   private double averageAgeOfOthersMillis() {
     LoadReport report = own();
     if (report == null || table.size() < 2) {
@@ -101,7 +106,9 @@ public record LoadView(
     return sum / (table.size() - 1);
   }
 
-  /** The average age that the formula says for the window in force. */
+  /**
+   * Returns the average report age that the gossip formula predicts for the current window size.
+   */
   private double expectedAgeSeconds() {
     return members < 2
         ? 0

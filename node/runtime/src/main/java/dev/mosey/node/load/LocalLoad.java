@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * This node's load of itself, from samples of the machine and from what its process host says. A
- * body counts with the cores that it asked for as soon as it is accepted, whether or not it is on
- * the run queue at this instant; one that is on its way out no longer counts.
+ * Computes this node's load from machine samples and the process host's guest list. A workload
+ * counts with its requested cores as soon as it is accepted, whether or not it is runnable, and
+ * stops counting when it starts to migrate away.
  */
 final class LocalLoad {
-  /** Weight of the newest sample of the run queue, which is a snapshot of an instant. */
+  /** The weight of the newest run queue sample. Samples are instantaneous and need smoothing. */
   private static final double NEWEST = 0.25;
 
   private static final Set<Phase> NO_LOAD =
@@ -44,9 +44,9 @@ final class LocalLoad {
   private long seq;
 
   /**
-   * Not sampled yet.
+   * Starts with zero load.
    *
-   * @param fixedCores that count as this node's own; 0 = found out
+   * @param fixedCores the configured core count; 0 detects it
    */
   LocalLoad(HostId self, int fixedCores, double speed, MachineProbe.Sample first) {
     this.self = self;
@@ -69,13 +69,16 @@ final class LocalLoad {
     headSinceMillis = sinceMillis;
   }
 
-  /** The other nodes of this machine, and how many bodies they run. */
+  /** Sets the number of other nodes on this machine and the CPU demand of their workloads. */
   void siblings(int count, double demand) {
     siblings = count;
     siblingsDemand = demand;
   }
 
-  /** Own bodies changed: no lag where they may count at once. Whether the last has just left. */
+  /**
+   * Applies a change in the guests without waiting for a sample. Returns true if the last one just
+   * left.
+   */
   boolean guests(Guests changed) {
     boolean ran = runsAny();
     guests = changed;
@@ -87,7 +90,7 @@ final class LocalLoad {
     return guests.running() > 0;
   }
 
-  /** One second has passed. */
+  /** Updates the smoothed loads with the periodic sample. */
   void sampled(MachineProbe.Sample next) {
     sample = next;
     runnable = runnable < 0 ? next.runnable() : runnable + NEWEST * (next.runnable() - runnable);
@@ -116,12 +119,12 @@ final class LocalLoad {
         : MachineShare.cores(sample.cores(), sample.limitCores(), siblings + 1);
   }
 
-  /** A new report, numbered. */
+  /** Creates the report for peers, with the next sequence number. */
   LoadReport report(long wallMillis) {
     return report(++seq, bodies.exported() + foreign.exported(), foreign.exported(), wallMillis);
   }
 
-  /** The same with what this node believes of itself; not to be sent. */
+  /** Creates a report with the internal load. This report must not be sent to peers. */
   LoadReport belief(long wallMillis) {
     return report(seq, bodies.own() + foreign.own(), foreign.own(), wallMillis);
   }

@@ -2,29 +2,32 @@ package dev.mosey.node.load;
 
 import java.util.List;
 
-/** The machine as it can be sampled; a port, so that tests bring their own. */
+/** Samples a machine's load and memory. Tests supply their own implementation. */
 public interface MachineProbe extends AutoCloseable {
-  /** One sample; never throws: what can't be read has a neutral value and is named. */
+  /**
+   * Takes a sample. Never throws: unreadable values get neutral defaults and are listed as errors.
+   */
   Sample sample();
 
   @Override
   void close();
 
   /**
-   * One sample.
+   * One sample of the machine.
    *
-   * @param runnable length of the run queue of the whole machine, without the sampling thread
-   * @param cores of the whole machine, 1 or more
-   * @param limitCores what a container's quota or set of cores leaves; 0 = no limit
-   * @param memoryTotalMb of the machine or the container, whichever is less; 0 unknown
-   * @param memoryFreeMb available without paging
-   * @param swapTotalMb swap of the machine or the container; 0 = none, or not known
-   * @param swapFreeMb how much of it is free
-   * @param pressureCpu PSI some avg10 in percent, of the container where it is limited; -1 unknown
-   * @param pressureMemory the same for memory
-   * @param pressureIo the same for io
-   * @param id a word that is the same for all nodes under one kernel; null unknown
-   * @param unread what could not be read, and why, one line each
+   * @param runnable the machine's run queue length, excluding the sampling thread
+   * @param cores the machine's total cores, at least 1
+   * @param limitCores the container's CPU quota or cpuset size, or 0 if unlimited
+   * @param memoryTotalMb the smaller of the machine's and the container's memory, or 0 if unknown
+   * @param memoryFreeMb the memory available without paging
+   * @param swapTotalMb the machine's or container's swap, or 0 if absent or unknown
+   * @param swapFreeMb the free swap
+   * @param pressureCpu PSI "some avg10" in percent, for the container if it is limited; -1 if
+   *     unknown
+   * @param pressureMemory the corresponding memory pressure
+   * @param pressureIo the corresponding I/O pressure
+   * @param id an id shared by all nodes on the same kernel, or null if unknown
+   * @param unread a one-line error for each file that could not be read
    */
   record Sample(
       int runnable,

@@ -8,12 +8,12 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Looks twice a second since when nobody has touched this machine, and tells it. */
+/** The actor that polls this machine's user idle time twice per second and notifies a listener. */
 public final class UserActivityMonitor {
-  /** Guests are to stand still within two seconds. */
+  /** Short enough to suspend guests within two seconds of user activity. */
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** What it tells itself. */
+  /** An internal message of the actor. */
   public sealed interface Command {}
 
   private record Look() implements Command {}
@@ -23,11 +23,11 @@ public final class UserActivityMonitor {
   private UserActivityMonitor() {}
 
   /**
-   * Looks until it is stopped.
+   * Creates an actor that polls until it is stopped.
    *
-   * @param idleMillis may take its time; never called twice at once
-   * @param blocking where it is called
-   * @param tell gets what it says
+   * @param idleMillis reads the idle time; may block and is never called concurrently
+   * @param blocking the executor for that call
+   * @param tell receives each idle time
    */
   public static Behavior<Command> create(
       LongSupplier idleMillis, Executor blocking, LongConsumer tell) {

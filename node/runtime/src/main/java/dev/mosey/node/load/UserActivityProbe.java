@@ -19,15 +19,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Since when nobody has touched this machine: when something typed was last read from a terminal,
- * also of somebody who came over the network, and what the session manager says of its desktops.
- * Terminals of programs that Mosey runs count for the machine on which their user sits.
+ * Determines how long this machine's users have been idle, from the access times of terminals
+ * (including remote logins) and the session manager's desktop idle hints. Terminals of Mosey tasks
+ * are ignored, because that input counts on the machine where the user sits.
  *
- * <p>The kernel notes no more than one moment in eight seconds, but the first after a rest at once.
- * Not safe for threads.
+ * <p>The kernel updates a terminal's access time at most every eight seconds, but records the first
+ * input after an idle period immediately. Not thread-safe.
  */
 public final class UserActivityProbe {
-  /** Who leads the session of a terminal that Mosey has made. */
+  /** The command name of the session leader on terminals that Mosey creates. */
   private static final String WARDEN = "(mosd-warden)";
 
   private static final Pattern HINT =
@@ -43,13 +43,15 @@ public final class UserActivityProbe {
   private final String manager;
   private final InstantSource clock;
 
-  /** What was seen of each terminal, and whether it is a person's. */
+  /**
+   * Caches each terminal's timestamps and whether it belongs to a user rather than a Mosey task.
+   */
   private final Map<Path, Terminal> terminals = new HashMap<>();
 
   private record Terminal(FileTime made, FileTime read, boolean person) {}
 
   /**
-   * Of this machine.
+   * Creates a probe for the local machine.
    *
    * @param devices usually {@code /dev}
    */
@@ -58,10 +60,10 @@ public final class UserActivityProbe {
   }
 
   /**
-   * Of any.
+   * Creates a probe with replaceable sources, for tests.
    *
-   * @param root where {@code proc} and {@code run} are
-   * @param manager the program that tells of sessions
+   * @param root the directory that contains {@code proc} and {@code run}
+   * @param manager the command that queries login sessions
    */
   UserActivityProbe(Path devices, Path root, String manager, InstantSource clock) {
     this.devices = devices;
@@ -70,7 +72,7 @@ public final class UserActivityProbe {
     this.clock = clock;
   }
 
-  /** How long it has rested; {@link Long#MAX_VALUE} when nobody is there. */
+  /** Returns the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
   public long idleMillis() {
     long last = Long.MIN_VALUE;
     for (Path device : in(devices, "{tty[0-9]*,console}")) {
@@ -106,7 +108,10 @@ public final class UserActivityProbe {
     }
   }
 
-  /** Whose terminal it is is found out when something new was typed there, which is not often. */
+  /**
+   * Returns the time of the last user input on a pseudo-terminal. Scans for the terminal's owner
+   * only after new input, which is infrequent.
+   */
   private long typedAt(Path device) {
     try {
       FileTime made = (FileTime) Files.getAttribute(device, "unix:ctime");
@@ -123,13 +128,13 @@ public final class UserActivityProbe {
 
   private boolean isOfProgram(Path device) throws IOException {
     int number = Integer.parseInt(device.toRealPath().getFileName().toString());
-    // As the kernel writes a device's number there.
+    // Encode the device number like the tty_nr field of /proc/PID/stat.
     int wanted = (TERMINALS_FIRST_MAJOR + (number >> 8)) << 8 | number & 0xff;
     for (Path process : in(root.resolve("proc"), "[0-9]*")) {
       String stat = text(process.resolve("stat"));
       int name = stat.indexOf(WARDEN);
       if (name > 0) {
-        // State, parent, group, session, terminal.
+        // The fields are state, ppid, pgrp, session and tty_nr.
         String[] fields = stat.substring(name + WARDEN.length()).strip().split(" ", 6);
         if (fields.length == 6 && fields[4].equals(Integer.toString(wanted))) {
           return true;
@@ -139,7 +144,7 @@ public final class UserActivityProbe {
     return false;
   }
 
-  /** By a program that may hang: then desktops say nothing this time. */
+  /** Queries the session manager. If the command times out, desktops are ignored for this poll. */
   private long desktopsUsedAt() {
     Set<String> desktops = new HashSet<>();
     for (Path session : in(root.resolve("run/systemd/sessions"), "*")) {

@@ -1,2 +1,2 @@
-/** What this machine's load is, what is known of the others', and the tunes. */
+/** Measures this machine's load, and exchanges load reports and tunes with other nodes. */
 package dev.mosey.node.load;

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What is left alone for a while after it failed, longer with each further failure. Failures while
- * it is left alone count as one: they were begun together.
+ * Exponential backoff per key. Failures during a backoff period are ignored, because they come from
+ * attempts that started together with the one that caused the backoff.
  */
 final class BackOff<K> {
   private static final int DOUBLINGS_MAX = 20;
@@ -30,7 +30,7 @@ final class BackOff<K> {
     int times = before == null ? 0 : Math.min(DOUBLINGS_MAX, before.times());
     long pause = Math.min(mostMillis, firstMillis << times);
     failed.put(key, new Failed(times + 1, nowMillis + pause));
-    // Forget what has been left in peace for long, so that this stays small.
+    // Drop long-expired entries to keep the map small.
     failed.values().removeIf(old -> nowMillis - old.untilMillis() > 2 * mostMillis);
   }
 

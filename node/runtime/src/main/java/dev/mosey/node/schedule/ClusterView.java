@@ -22,11 +22,11 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The cluster as the scheduler sees it: members, loads, and what is under way. */
+/** The scheduler's view of the cluster: members, their loads, and in-flight tasks. */
 final class ClusterView {
   private static final int UNDERWAY_MAX = 20_000;
 
-  /** By then gossip has brought something newer, or the host is silent. */
+  /** After this time, either gossip has delivered a newer report or the host is unresponsive. */
   private static final long HEARD_MILLIS = 10_000;
 
   private final NodeName self;
@@ -41,7 +41,7 @@ final class ClusterView {
   private boolean opensToItself;
   private final Map<NodeName, Heard> heard = new HashMap<>();
 
-  /** What a host has said when it was asked. */
+  /** A load report received in response to a probe. */
   private record Heard(LoadReport report, long atMillis) {
     LoadReport at(long nowMillis) {
       return report.aged(Math.max(0, nowMillis - atMillis));
@@ -67,12 +67,14 @@ final class ClusterView {
     unreachable = Set.copyOf(silent);
   }
 
-  /** What that node has for jobs that ask for it by name. */
+  /** Returns the node's labels and named resources. */
   Resources has(NodeName node) {
     return has.apply(node);
   }
 
-  /** What the machine must be on which a live program goes on that runs at this node; or null. */
+  /**
+   * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
+   */
   MachineCompatibility needsAt(NodeName node) {
     MachineCompatibility kind = MachineCompatibility.in(has(node));
     return kind == null ? null : kind.carried();
@@ -82,7 +84,7 @@ final class ClusterView {
     loads = newest;
   }
 
-  /** What runs here now: more of it than this node's own report knows. */
+  /** Sets the local guests, which are more current than this node's load report. */
   void guests(Guests changed) {
     guests = changed;
   }
@@ -91,23 +93,26 @@ final class ClusterView {
     partners = changed;
   }
 
-  /** What the clusters of the pool let each other do. */
+  /** Returns the pool's partner clusters and their rules. */
   Partners partners() {
     return partners;
   }
 
   /**
-   * Whom this node lets in.
+   * Sets which tasks this node exchanges with others.
    *
-   * @param now whether what is at home here goes nowhere else, and nothing else comes
-   * @param toItself whether it lets in what is at home here, although it says that it is closed
+   * @param now true if the local home's tasks run only here and no other tasks are accepted
+   * @param toItself true if the node accepts its own home's tasks although it reports itself as
+   *     closed
    */
   void isolated(boolean now, boolean toItself) {
     isolated = now;
     opensToItself = toItself;
   }
 
-  /** Why that node takes no guests; null when it does, or says no more than that. */
+  /**
+   * Returns why the node accepts no guests, or null if it is open or reports no specific reason.
+   */
   String closedFor(NodeName node) {
     return loads == null
         ? null
@@ -118,7 +123,7 @@ final class ClusterView {
             .orElse(null);
   }
 
-  /** The nodes on which jobs of that home must not run. */
+  /** Returns the nodes on which the home's jobs must not run. */
   Set<NodeName> forbidden(NodeName home) {
     if (partners.none() && !isolated) {
       return Set.of();
@@ -126,12 +131,12 @@ final class ClusterView {
     return hosts().stream().filter(host -> !allows(home, host)).collect(Collectors.toSet());
   }
 
-  /** Whether jobs of that home may run on that host. */
+  /** True if the home's jobs may run on the host. */
   boolean allows(NodeName home, NodeName host) {
     return refusal(home, host) == null;
   }
 
-  /** Why jobs of that home must not run on that host, in words; null when they may. */
+  /** Returns why the home's jobs must not run on the host, or null if they may. */
   String refusal(NodeName home, NodeName host) {
     return isolated && home.equals(self) != host.equals(self)
         ? self
@@ -139,20 +144,23 @@ final class ClusterView {
         : partners.refusal(home, host);
   }
 
-  /** A host has answered how it is now. */
+  /** Records the load report from a host's response to a probe. */
   void heard(LoadReport report, long nowMillis) {
     heard.values().removeIf(old -> nowMillis - old.atMillis() > HEARD_MILLIS);
     heard.put(report.host().node(), new Heard(report, nowMillis));
   }
 
-  /** This node's own report, with what has come since; null before there is one. */
+  /** Returns this node's report including later arrivals, or null before the first report. */
   LoadReport own(long nowMillis) {
     return loads == null
         ? null
         : counted(loads.own()).aged(Math.max(0, nowMillis - loads.atMillis()));
   }
 
-  /** The report counts what has come since it was made; what has gone, its readers count. */
+  /**
+   * Adds the load of tasks that arrived after the report. Readers infer departures from the task
+   * count.
+   */
   private LoadReport counted(LoadReport own) {
     if (guests == null) {
       return own;
@@ -163,7 +171,7 @@ final class ClusterView {
     return own.counting(load, running, guests.free());
   }
 
-  /** What users have used, and what would start next at each home. */
+  /** Returns the fair-share usage and each home's next job. */
   ClusterUsage use() {
     return loads == null ? ClusterUsage.NONE : loads.use();
   }
@@ -176,12 +184,12 @@ final class ClusterView {
     return underway;
   }
 
-  /** Whether it is this node, or another member that answers. */
+  /** True for this node and for reachable members. */
   boolean answers(NodeName name) {
     return name.equals(self) || members.contains(name) && !unreachable.contains(name);
   }
 
-  /** Every member that runs guests or may do so for all that is known, this node among them. */
+  /** Returns all members, including this node, except those known never to run guests. */
   Set<NodeName> hosts() {
     Set<NodeName> hosts = new TreeSet<>(members);
     hosts.add(self);
@@ -198,7 +206,7 @@ final class ClusterView {
     return hosts;
   }
 
-  /** Reports of the other members that answer. */
+  /** Returns the reports of the other reachable members. */
   List<LoadReport> others() {
     List<LoadReport> others = new ArrayList<>();
     if (loads != null) {
@@ -211,12 +219,12 @@ final class ClusterView {
     return others;
   }
 
-  /** Every node as others see it, this one first: for placing. */
+  /** Returns all node states for placement. This node comes first, with its exported load. */
   Map<NodeName, NodeState> exported(long nowMillis) {
     return states(loads == null ? null : counted(loads.own()), nowMillis);
   }
 
-  /** Every node, this one first and with the load it uses about itself: for sending away. */
+  /** Returns all node states for migration. This node comes first, with its internal load. */
   Map<NodeName, NodeState> believed(long nowMillis) {
     return states(loads == null ? null : loads.belief(), nowMillis);
   }

@@ -19,11 +19,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** One drain or expel under way: what it has tried, and for whom. */
+/** Tracks one drain or expel in progress: its migration attempts and the requester to notify. */
 final class EvacuationProgress {
   private static final int ATTEMPTS_MAX = 3;
 
-  /** To wait changes nothing about these. */
+  /** The reasons that waiting cannot resolve. */
   private static final Set<StayReason> FOR_GOOD =
       Set.of(StayReason.CANNOT_MOVE, StayReason.OTHER_MACHINES);
 
@@ -34,7 +34,9 @@ final class EvacuationProgress {
   private final Map<ProcessId, Integer> attempts = new HashMap<>();
   private final List<MoveOutcome> outcomes = new ArrayList<>();
 
-  /** {@code untilMillis}: boot clock; after it what has found no place is left. */
+  /**
+   * {@code untilMillis} is on the boot clock. Tasks that have no target by then stay on this node.
+   */
   EvacuationProgress(
       String reason, Predicate<ProcessId> whose, long untilMillis, ActorRef<Evacuated> replyTo) {
     this.reason = reason;
@@ -44,12 +46,13 @@ final class EvacuationProgress {
   }
 
   /**
-   * Its next steps; whether it can do no more, and has been answered.
+   * Starts the next migrations. Returns true once the evacuation is over and the reply has been
+   * sent.
    *
-   * @param moves what is here, and what moves
-   * @param planner where these would go
-   * @param most departures at once
-   * @param begin begins one
+   * @param moves the local tasks and their active migrations
+   * @param planner selects targets for the given tasks
+   * @param most the maximum number of migrations to start
+   * @param begin starts a migration
    */
   boolean step(
       OutgoingMigrations moves,

@@ -39,9 +39,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
-/** The queue of this node's home, the invitations it holds, and the matching of both. */
+/**
+ * Matches the local home's queue with the capacity offers that the home holds. Used by the
+ * scheduler.
+ */
 final class JobPlacement {
-  /** Of older ones their host's own report knows. */
+  /**
+   * The number of in-flight starts tracked per host. The host's report already includes older ones.
+   */
   private static final int FLIGHTS_MAX = 1_000;
 
   private final NodeName self;
@@ -51,7 +56,7 @@ final class JobPlacement {
   private PendingPlacements asked;
   private LoadProbes enquiring;
 
-  /** Starts by host that it has not counted as accepted, oldest first. */
+  /** The starts that each host has not yet reported as accepted, oldest first. */
   private final Map<NodeName, Deque<Start>> flights = new HashMap<>();
 
   private List<QueueHead> heads = List.of();
@@ -68,7 +73,7 @@ final class JobPlacement {
   private Enquiry wished;
   private long wishedMillis;
 
-  /** Identifies one start under way. */
+  /** Identifies one in-flight start. */
   private record Start(long number) {}
 
   JobPlacement(NodeName self, ScheduleSettings settings) {
@@ -79,7 +84,7 @@ final class JobPlacement {
     beginAnew();
   }
 
-  /** Nothing has been offered, asked for or placed: hosts repeat what they offer. */
+  /** Discards all offers, probes and pending placements. Hosts resend their offers periodically. */
   private void beginAnew() {
     credits.forget();
     asked = new PendingPlacements(settings.placingMax().toMillis());
@@ -88,11 +93,11 @@ final class JobPlacement {
   }
 
   /**
-   * Looks whether what is next begins though a node has room for it. When it does not, all that may
-   * keep it is forgotten here, and it is placed anew: what the books have written stands, so that
-   * nothing runs twice.
+   * Checks whether the next task fails to start although a node has capacity. If so, resets the
+   * placement state so that the task is placed again. Nothing runs twice, because committed job
+   * records are unaffected.
    *
-   * @return what stands still, when that is to be said
+   * @return the stalled queue head, if a warning is due
    */
   Optional<QueueHead> standsStill(ClusterView picture, long nowMillis) {
     QueueHead next = heads.isEmpty() ? null : heads.getFirst();
@@ -104,7 +109,7 @@ final class JobPlacement {
     return Optional.of(next);
   }
 
-  /** By the same measure as {@code mosq why}. */
+  /** Uses the same criteria as {@code mosq why}. */
   private boolean hasRoom(QueueHead head, ClusterView picture, long nowMillis) {
     List<OfferedCapacity> rooms = new ArrayList<>(rooms(picture, nowMillis));
     rooms.removeIf(room -> !picture.allows(self, room.state().name()));
@@ -115,7 +120,7 @@ final class JobPlacement {
   }
 
   /**
-   * For how long this job has been next and has not begun though there was room; 0 = it has not.
+   * Returns how long the job has been stalled at the head of the queue, or 0 if it is not stalled.
    */
   long stoodStillMillis(JobId job, long nowMillis) {
     return standstill.millis(job, nowMillis);
@@ -127,7 +132,7 @@ final class JobPlacement {
     asked.seen(heads);
   }
 
-  /** What would start in the next free slot, or null. */
+  /** Returns the job that would start in the next free slot, or null. */
   NextJob next() {
     return line.of(heads);
   }
@@ -146,7 +151,9 @@ final class JobPlacement {
     return stands;
   }
 
-  /** What this node has accepted is under way no longer: it counts among the guests. */
+  /**
+   * Stops counting the tasks that this node has accepted as in flight, because they are now guests.
+   */
   void guests(Guests changed, ClusterView picture) {
     picture.guests(changed);
     long accepted = changed.placedByHome().getOrDefault(self, 0L);
@@ -155,7 +162,10 @@ final class JobPlacement {
     acceptedHere = accepted;
   }
 
-  /** All but so many of the starts on their way to that host are counted in its answer. */
+  /**
+   * Drops all but the newest {@code left} in-flight starts, because the host has accepted the
+   * others.
+   */
   private void accepted(NodeName host, int left, ClusterView picture) {
     Deque<Start> starts = flights.getOrDefault(host, new ArrayDeque<>());
     while (starts.size() > left) {
@@ -166,7 +176,10 @@ final class JobPlacement {
     }
   }
 
-  /** Asks hosts how they are before the next round, where that matters; whether any was asked. */
+  /**
+   * Probes hosts for their current load if the next round needs it. Returns true if any probe was
+   * sent.
+   */
   boolean enquire(
       Transport post,
       ClusterView picture,
@@ -192,7 +205,7 @@ final class JobPlacement {
     return !hosts.isEmpty();
   }
 
-  /** Whether answers are still waited for. */
+  /** True while probe responses are outstanding and have not timed out. */
   boolean enquires(long nowMillis) {
     return enquiring.waits(nowMillis);
   }
@@ -206,7 +219,7 @@ final class JobPlacement {
         "mosey_invitations_received_total", (double) invitations);
   }
 
-  /** Matches what waits with what is free, and counts it as under way. */
+  /** Matches pending tasks with offered capacity and records the assignments as in flight. */
   List<Assignment> round(
       ClusterView picture, BalancePolicy policy, RandomGenerator random, long nowMillis) {
     credits.retain(picture::answers);
@@ -247,8 +260,8 @@ final class JobPlacement {
   }
 
   /**
-   * Blocked jobs that every node which could ever run them has turned away, so that the home can
-   * end them. A member of which no load is known yet may still have what they need.
+   * Finds the blocked jobs that all eligible nodes have rejected, so that the home can fail them. A
+   * member that has not reported its load yet still counts as eligible.
    */
   List<BooksCommand.NoHostLeft> hopeless(ClusterView picture) {
     List<BooksCommand.NoHostLeft> hopeless = new ArrayList<>();
@@ -296,8 +309,8 @@ final class JobPlacement {
   }
 
   /**
-   * What to tell hosts of the room that they are to keep for the first job that fits nowhere; when
-   * that changes, and from time to time, since a wish lapses.
+   * Returns the reservation requests and withdrawals to send for the first job that fits nowhere. A
+   * request is sent when it changes, and renewed periodically so that it does not expire.
    */
   Map<NodeName, Enquiry> wishes(ClusterView picture, SchedulerTime now) {
     List<OfferedCapacity> rooms = List.of();
@@ -359,8 +372,8 @@ final class JobPlacement {
   }
 
   /**
-   * What may be placed where: the loads that are known, with the credits that hosts have given. A
-   * host of which no load is known yet, or only that of an earlier session, counts as idle.
+   * Combines each host's known load with its remaining offer. A host without a load report from its
+   * current session counts as idle.
    */
   List<OfferedCapacity> rooms(ClusterView picture, long nowMillis) {
     Map<NodeName, NodeState> states = picture.exported(nowMillis);
@@ -379,7 +392,7 @@ final class JobPlacement {
                         state, credit.slots(), credit.free(), credit.ahead(), credit.kept()));
               }
             });
-    // Hosts that gave no credit are named with none, so that `why` can speak of them.
+    // Include hosts without an offer, with zero capacity, so that `mosq why` can list them.
     states.forEach(
         (name, state) -> {
           if (rooms.stream().noneMatch(room -> room.state().name().equals(name))) {

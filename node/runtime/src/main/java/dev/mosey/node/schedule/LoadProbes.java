@@ -13,9 +13,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** The enquiries of this node's home: whom it has asked, and for how long it waits for them. */
+/**
+ * Tracks the load probes that the local home sends before placement, and their response deadline.
+ */
 final class LoadProbes {
-  /** Who has not answered is not asked again for so long. */
+  /** The minimum time before a host that did not respond is probed again. */
   private static final long AGAIN_MILLIS = 500;
 
   private final NodeName self;
@@ -34,11 +36,12 @@ final class LoadProbes {
   }
 
   /**
-   * Whom to ask for the first of these; none while others are asked, just after that (what is known
-   * then must do), or when enough is known.
+   * Starts a probe round for the first queue head and returns the hosts to probe. Returns none
+   * while a round is in progress, directly after one (placement must then proceed), or if the known
+   * loads suffice.
    *
-   * @param ofLate so many that start whatever the load were placed in the last seconds: one by one,
-   *     and still the next belongs to them
+   * @param ofLate the number of recent immediate placements, which count as one burst with the next
+   *     task although they arrive separately
    */
   List<NodeName> begin(
       List<QueueHead> heads,
@@ -88,7 +91,7 @@ final class LoadProbes {
     return whom;
   }
 
-  /** Whether answers are still waited for. */
+  /** True while responses are outstanding and have not timed out. */
   boolean waits(long nowMillis) {
     return !open.isEmpty() && nowMillis < untilMillis;
   }
@@ -98,7 +101,7 @@ final class LoadProbes {
     askedMillis.remove(host);
   }
 
-  /** How many have been sent. */
+  /** Returns the total number of probes sent. */
   long sent() {
     return sent;
   }

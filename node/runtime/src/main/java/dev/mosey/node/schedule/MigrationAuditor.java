@@ -19,9 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the moves that the balancer of this node has made until it can tell what each has gained,
- * writes that into the ledger, and makes the balancer cautious while moves do not pay. What is not
- * heard of any more is judged by what was seen. Bounded: beyond the bound a move goes unwatched.
+ * Tracks this node's automatic migrations until their realised gain is known, records that gain in
+ * the move ledger, and raises the required gain while migrations do not pay off. If a target
+ * becomes unreachable, the samples so far are used. Migrations beyond a fixed limit are not
+ * tracked.
  */
 final class MigrationAuditor {
   private static final Logger LOG = LoggerFactory.getLogger(MigrationAuditor.class);
@@ -35,7 +36,7 @@ final class MigrationAuditor {
   private double predictedSeconds;
   private double realisedSeconds;
 
-  /** One move: what it gains, its line in the ledger, when its home was last asked. */
+  /** A migration's gain so far, its ledger entry, and when the task's home was last polled. */
   private record Watched(
       MoveGain gain, MoveView line, NodeName target, Resources request, long askedMillis) {
     Watched with(MoveGain newer) {
@@ -51,7 +52,7 @@ final class MigrationAuditor {
     this.ledger = ledger;
   }
 
-  /** A move has been made; only those for a gain are watched. */
+  /** Starts tracking a completed migration, if it was predicted to save time. */
   void moved(Departure departure, MoveView line, double pauseSeconds, long bootMillis) {
     if (departure.gainSeconds() > 0 && watched.size() < WATCHED_MAX) {
       double remaining =
@@ -68,10 +69,10 @@ final class MigrationAuditor {
   }
 
   /**
-   * A round: looks at the loads and judges what is due.
+   * Samples the current loads and evaluates the migrations that are due. Called every round.
    *
-   * @param self this node with the load it uses about itself
-   * @param states every node that answers
+   * @param self this node with its internal load
+   * @param states all reachable nodes
    */
   void look(NodeState self, Map<NodeName, NodeState> states, SchedulerTime now) {
     changed(audit.at(now.boot()));
@@ -95,7 +96,9 @@ final class MigrationAuditor {
     }
   }
 
-  /** Whose homes are to be asked now what has become of them. */
+  /**
+   * Returns the tasks whose status should be polled from their homes now, and marks them as polled.
+   */
   List<ProcessId> toAsk(long bootMillis) {
     List<ProcessId> ask = new ArrayList<>();
     watched.replaceAll(
@@ -109,7 +112,7 @@ final class MigrationAuditor {
     return ask;
   }
 
-  /** What its home says; who has ended or gone on is judged. */
+  /** Evaluates the migration if the home reports that the task has finished or left the target. */
   void fate(ProcessId id, TaskOutcome fate, SchedulerTime now) {
     Watched each = watched.get(id);
     if (each == null) {
@@ -159,12 +162,12 @@ final class MigrationAuditor {
     }
   }
 
-  /** By how much more than usual a move must gain now. */
+  /** Returns the current multiplier for the gain that a migration requires. */
   double caution() {
     return audit.caution();
   }
 
-  /** One line for users. */
+  /** Returns a one-line summary for users. */
   String sentence() {
     return audit.sentence();
   }

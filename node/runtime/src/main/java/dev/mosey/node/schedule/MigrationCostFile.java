@@ -19,10 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What moves to each node have cost beside the way of their image, and what has been measured on
- * the way there, kept over restarts with the time of the newest of each in the file {@code
- * costs.json} of the data directory. What is older than a week counts no more: by then machines and
- * networks may be others. Not for several threads.
+ * Persists the migration setup time and link measurement for each target in {@code costs.json} in
+ * the data directory. Values expire after a week, because machines and networks change. Not
+ * thread-safe.
  */
 public final class MigrationCostFile {
   private static final Logger LOG = LoggerFactory.getLogger(MigrationCostFile.class);
@@ -35,13 +34,14 @@ public final class MigrationCostFile {
   private long writtenMillis = -WRITTEN_EVERY_MILLIS;
 
   /**
-   * To one node.
+   * The measured costs of migrating to one node.
    *
-   * @param setupSeconds of a move, its image not counted; 0 without one
-   * @param moves that it comes from
-   * @param measured when the newest of them ended; null without one
-   * @param link as measured without a move, or null
-   * @param linked when that was, or null
+   * @param setupSeconds the migration's setup time excluding the image transfer, or 0 if there was
+   *     no migration
+   * @param moves the number of migrations behind that value
+   * @param measured when the last migration finished, or null
+   * @param link the link measurement, or null
+   * @param linked when the link was measured, or null
    */
   record Cost(
       double setupSeconds, long moves, Instant measured, LinkMeasurement link, Instant linked) {
@@ -76,7 +76,9 @@ public final class MigrationCostFile {
     }
   }
 
-  /** In that directory, which exists. A file that can't be read costs no more than its content. */
+  /**
+   * Loads the file from an existing directory. An unreadable file is logged and treated as empty.
+   */
   public MigrationCostFile(Path dataDirectory) {
     this.file = new AtomicFile(dataDirectory.resolve("costs.json"));
     try {
@@ -90,7 +92,7 @@ public final class MigrationCostFile {
     }
   }
 
-  /** Set-up by target, in seconds, as far as it is not too old. */
+  /** Returns the unexpired setup times in seconds, by target. */
   Map<NodeName, Double> setups(Instant now) {
     Map<NodeName, Double> setups = new TreeMap<>();
     all(now)
@@ -103,7 +105,7 @@ public final class MigrationCostFile {
     return setups;
   }
 
-  /** The links, as far as they are not too old. */
+  /** Returns the unexpired link measurements by target. */
   Map<NodeName, LinkMeasurement> links(Instant now) {
     Map<NodeName, LinkMeasurement> links = new TreeMap<>();
     all(now)
@@ -116,14 +118,14 @@ public final class MigrationCostFile {
     return links;
   }
 
-  /** All that is known and not too old. */
+  /** Drops expired values and returns the rest. */
   Map<NodeName, Cost> all(Instant now) {
     costs.replaceAll((node, cost) -> cost.since(now.minus(KEPT)));
     costs.values().removeIf(cost -> !cost.isAny());
     return Collections.unmodifiableMap(costs);
   }
 
-  /** After one more move to this node; written with the next {@link #write}. */
+  /** Records the setup time after a migration. The next {@link #write} persists it. */
   void measured(NodeName target, double setupSeconds, Instant now) {
     costs.merge(
         target,
@@ -132,7 +134,7 @@ public final class MigrationCostFile {
     changed = true;
   }
 
-  /** The link to this node has been measured; written with the next {@link #write}. */
+  /** Records a link measurement. The next {@link #write} persists it. */
   void linked(NodeName target, LinkMeasurement link, Instant now) {
     costs.merge(
         target,
@@ -141,7 +143,7 @@ public final class MigrationCostFile {
     changed = true;
   }
 
-  /** Writes what has changed, every ten seconds at most. */
+  /** Writes pending changes, at most once every ten seconds. */
   void write(long bootMillis) {
     if (changed && bootMillis - writtenMillis >= WRITTEN_EVERY_MILLIS) {
       writtenMillis = bootMillis;
@@ -149,7 +151,7 @@ public final class MigrationCostFile {
     }
   }
 
-  /** Writes what has changed. */
+  /** Writes pending changes immediately. */
   void write() {
     if (!changed) {
       return;

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The move ledger of a node: one line of JSON ({@link MoveView}) for every decision to move, when
- * it has come to its end, with the figures that decided and what came of it. {@code moves.jsonl} in
- * the data directory; a second line of the same move says, later, what it has gained. A full one
- * becomes {@code moves.1.jsonl}. It explains; nothing depends on it, so lines are not synced, and
- * one that can't be written is kept in memory only. Not for several threads.
+ * A node's migration log, {@code moves.jsonl} in the data directory. Each finished migration
+ * attempt adds a JSON line ({@link MoveView}) with the values behind the decision and the outcome;
+ * a later line adds the realised gain. A full file is rotated to {@code moves.1.jsonl}. The ledger
+ * is purely informational, so lines are not synced, and a line that cannot be written stays only in
+ * memory. Not thread-safe.
  */
 public final class MoveLedger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MoveLedger.class);
@@ -43,11 +43,11 @@ public final class MoveLedger implements AutoCloseable {
   private boolean failing;
 
   /**
-   * Opens or creates it and reads its end.
+   * Opens the ledger and loads its most recent entries.
    *
-   * @param directory that exists
-   * @param bytesMax of the file
-   * @param linesMax kept in memory
+   * @param directory an existing directory
+   * @param bytesMax the file size at which the ledger is rotated
+   * @param linesMax the number of entries kept in memory
    */
   public MoveLedger(Path directory, long bytesMax, int linesMax) {
     this.file = directory.resolve("moves.jsonl");
@@ -62,13 +62,13 @@ public final class MoveLedger implements AutoCloseable {
     try (Stream<String> lines = Files.lines(path, StandardCharsets.UTF_8)) {
       lines.forEach(this::loadLine);
     } catch (NoSuchFileException none) {
-      // The first start.
+      // The file has not been created yet.
     } catch (IOException | RuntimeException unreadable) {
       LOG.warn("event=ledger-unreadable file={} reason={}", path, unreadable.getMessage());
     }
   }
 
-  /** A line that was cut off by a crash is passed over. */
+  /** Parses a line, ignoring one that a crash has truncated. */
   private void loadLine(String line) {
     try {
       remember(Json.MAPPER.readValue(line, MoveView.class));
@@ -77,7 +77,7 @@ public final class MoveLedger implements AutoCloseable {
     }
   }
 
-  /** A line that says what a move has gained takes the place of that move's first line. */
+  /** Caches an entry. An entry with a realised gain replaces the migration's original entry. */
   private void remember(MoveView move) {
     if (move.realisedGainSeconds() != null) {
       tail.removeIf(
@@ -92,13 +92,16 @@ public final class MoveLedger implements AutoCloseable {
     }
   }
 
-  /** From now on {@code observer} is told of every line; it must only pass it on. */
+  /**
+   * Sets the observer that is notified of every new entry. The observer must only forward the
+   * entry.
+   */
   public MoveLedger observedBy(Consumer<MoveView> newObserver) {
     observer = newObserver;
     return this;
   }
 
-  /** One more line. */
+  /** Appends an entry and notifies the observer. */
   public void append(MoveView move) {
     observer.accept(move);
     remember(move);
@@ -133,7 +136,7 @@ public final class MoveLedger implements AutoCloseable {
     }
   }
 
-  /** Its end, newest first; only of one process, or of all when {@code id} is null. */
+  /** Returns a task's most recent entries, newest first. A null {@code id} selects all tasks. */
   public List<MoveView> tail(ProcessId id, int limit) {
     List<MoveView> found = new ArrayList<>();
     Iterator<MoveView> newest = tail.descendingIterator();

@@ -9,7 +9,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The switches of a node, kept over restarts in the file {@code mode} of the data directory. */
+/** Persists a node's mode and migration switches in the file {@code mode} in the data directory. */
 public final class NodeModeFile {
   private static final Logger LOG = LoggerFactory.getLogger(NodeModeFile.class);
 
@@ -18,22 +18,22 @@ public final class NodeModeFile {
 
   private final AtomicFile file;
 
-  /** In that directory, which exists. */
+  /** Uses the given data directory, which must exist. */
   public NodeModeFile(Path dataDirectory) {
     this.file = new AtomicFile(dataDirectory.resolve("mode"));
   }
 
   /**
-   * All switches.
+   * The node settings that an operator can switch at run time.
    *
-   * @param mode whom it lets in
-   * @param stay whether processes stay
-   * @param ownStay whether those stay whose home is here
+   * @param mode determines which tasks the node accepts
+   * @param stay true if no task may migrate away automatically
+   * @param ownStay true if the local home's tasks may not migrate away automatically
    */
   record Switches(Mode mode, boolean stay, boolean ownStay) {
     static final Switches DEFAULT = new Switches(Mode.OPEN, false, false);
 
-    /** Whether anybody is invited. */
+    /** True if the node offers capacity to any home. */
     boolean invites() {
       return mode == Mode.OPEN || isolated();
     }
@@ -42,7 +42,7 @@ public final class NodeModeFile {
       return mode == Mode.ISOLATED;
     }
 
-    /** As they are after that wish. */
+    /** Returns a copy with the request's non-null values applied. */
     Switches with(Scheduler.SetMode wish) {
       return new Switches(
           wish.mode() == null ? mode : wish.mode(),

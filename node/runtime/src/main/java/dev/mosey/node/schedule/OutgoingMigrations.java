@@ -41,16 +41,19 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All moves away from this node: what is decided, what is under way, what came of it. */
+/**
+ * Plans and tracks all migrations away from this node, and records their outcomes. Used by the
+ * scheduler.
+ */
 final class OutgoingMigrations {
   private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
   private static final Set<Phase> NOT_ACCEPTED =
       EnumSet.of(Phase.RUNNING, Phase.RESTING, Phase.OFFERED);
 
-  /** Of them one can say where they would go. */
+  /** The phases in which a migration can be planned for a guest. */
   private static final Set<Phase> SETTLED = EnumSet.of(Phase.RUNNING, Phase.RESTING);
 
-  /** The kernel's figure for pressure is an average over so long. */
+  /** The averaging window of the kernel's pressure metric (PSI avg10). */
   private static final long PRESSURE_MILLIS = 10_000;
 
   private static final Duration RETURN_WINDOW = Duration.ofSeconds(30);
@@ -63,7 +66,7 @@ final class OutgoingMigrations {
   private final BackOff<ProcessId> processes;
   private final BackOff<NodeName> targets;
 
-  /** Those that declined the balancer, and may still take what must leave here. */
+  /** Targets that declined an automatic migration. They remain eligible for evacuations. */
   private final BackOff<NodeName> declining;
 
   /**
@@ -106,12 +109,13 @@ final class OutgoingMigrations {
   private long leftForMemoryAtMillis = -PRESSURE_MILLIS;
 
   /**
-   * A move that has been begun.
+   * A migration in progress.
    *
-   * @param departure what was decided
-   * @param sinceMillis on the boot clock
-   * @param automatic whether it counts against the bound
-   * @param askers who wants to be told
+   * @param departure the decision to migrate
+   * @param sinceMillis the start time on the boot clock
+   * @param automatic true if the balancer started the migration, which counts against its
+   *     concurrency limit
+   * @param askers the actors to notify of the outcome
    */
   record Moving(
       Departure departure,
@@ -152,12 +156,12 @@ final class OutgoingMigrations {
     return guests.get(id);
   }
 
-  /** Every guest, as it was told last. */
+  /** Returns all guests as last reported by the host. */
   List<GuestView> views() {
     return List.copyOf(guests.values());
   }
 
-  /** What is here and not already on its way out or gone. */
+  /** Returns the tasks on this node, excluding those that are still arriving or have left. */
   List<ProcessId> here() {
     return guests.values().stream()
         .filter(guest -> guest.phase() != Phase.LEFT && guest.phase() != Phase.ARRIVING)
@@ -177,7 +181,7 @@ final class OutgoingMigrations {
     return stays;
   }
 
-  /** One round of balancing: what is to be begun now. */
+  /** Runs one balancing round and returns the migrations to start. */
   List<Departure> balance(
       ClusterView picture,
       BalancePolicy policy,
@@ -239,7 +243,10 @@ final class OutgoingMigrations {
         .collect(Collectors.toSet());
   }
 
-  /** A refused restore uses up one incarnation, and the start from the queue another. */
+  /**
+   * Backs off tasks that returned soon after leaving. Their attempt number has grown by at least
+   * two: one for the refused restore, and one for the start from the queue.
+   */
   private void noteReturns(long bootMillis) {
     departed.values().removeIf(left -> bootMillis - left.atMillis() > RETURN_WINDOW.toMillis());
     for (GuestView guest : guests.values()) {
@@ -251,7 +258,10 @@ final class OutgoingMigrations {
     }
   }
 
-  /** What a move of this process to each of the others would bring; nothing when it isn't here. */
+  /**
+   * Estimates the task's migration to each peer. Returns an empty list if the task is not on this
+   * node.
+   */
   List<MoveEstimate> prospects(
       ProcessId id, ClusterView picture, BalancePolicy policy, SchedulerTime now) {
     Map<NodeName, NodeState> states = picture.believed(now.boot());
@@ -269,7 +279,9 @@ final class OutgoingMigrations {
                 false));
   }
 
-  /** What is on its way out gives its memory back: nothing more needs to leave for that. */
+  /**
+   * Counts the memory of departing tasks as free, so that one shortage does not evict extra tasks.
+   */
   private NodeState relieved(NodeState own, long bootMillis) {
     long bytes = 0;
     boolean pressureTells = bootMillis - leftForMemoryAtMillis >= PRESSURE_MILLIS;
@@ -295,12 +307,12 @@ final class OutgoingMigrations {
     return MoveCosts.of(inForce, measured, links);
   }
 
-  /** What moves from here have cost, and what has been measured. */
+  /** Returns the stored migration costs and link measurements. */
   MigrationCostFile costs() {
     return costs;
   }
 
-  /** The way to another node has been measured. */
+  /** Records a new measurement of the link to a node. */
   void linked(NodeName target, LinkMeasurement link, SchedulerTime now) {
     Instant at = Instant.ofEpochMilli(now.wall());
     costs.linked(target, link, at);
@@ -308,8 +320,9 @@ final class OutgoingMigrations {
   }
 
   /**
-   * A target books room when it accepts, and before that it may have to fetch and load a program:
-   * until then no report of it can show what is on offer, however new.
+   * Renews the in-flight entries of migrations that their targets have not accepted yet. A target
+   * may have to fetch and load a program before it reserves capacity, and until then even its
+   * newest report omits the task.
    */
   private void keepUnderWay(ClusterView picture, SchedulerTime now) {
     for (Moving move : moving.values()) {
@@ -321,7 +334,7 @@ final class OutgoingMigrations {
     }
   }
 
-  /** Where these would go, whatever the loads: for drain, expel and by hand. */
+  /** Selects targets for the tasks regardless of gain, for drain, expel and manual migration. */
   BalanceDecision evacuate(
       List<ProcessId> ids,
       ClusterView picture,
@@ -366,19 +379,19 @@ final class OutgoingMigrations {
         needs(guest, picture));
   }
 
-  /** What the machine must be on which it can go on; null = any. */
+  /** Returns the requirements for a machine to restore the guest, or null if there are none. */
   private MachineCompatibility needs(GuestView guest, ClusterView picture) {
     return guest.spec().movesAsItIs() ? picture.needsAt(self) : null;
   }
 
-  /** A body that has no memory of its own, since it runs within the daemon, has no usage either. */
+  /** A workload that runs inside the daemon reports no memory, and its CPU usage is unknown too. */
   private static double busyCores(GuestView guest, long residentMillis) {
     return guest.rssBytes() == 0 || residentMillis == 0
         ? Candidate.UNKNOWN
         : guest.cpuMillis() / (double) residentMillis;
   }
 
-  /** A move has been told to the host. */
+  /** Records the start of a migration. */
   void begun(
       Departure departure,
       boolean automatic,
@@ -401,7 +414,10 @@ final class OutgoingMigrations {
     picture.underway().add(departure.id(), departure.target(), departure.request(), now.boot());
   }
 
-  /** A move has ended; says so to the ledger and to who asked, if anything is known of it. */
+  /**
+   * Records a migration's outcome in the ledger and notifies the requesters. Ignores unknown
+   * migrations.
+   */
   void ended(MoveOutcome outcome, ClusterView picture, Tunes tunes, SchedulerTime now) {
     Moving ended = moving.remove(outcome.id());
     if (ended == null) {
@@ -459,7 +475,7 @@ final class OutgoingMigrations {
     ended.askers().forEach(asker -> asker.tell(outcome));
   }
 
-  /** Of the image that was carried; all of it when nothing is known. */
+  /** Returns the changed bytes of the transferred image, or its full size if they are unknown. */
   private long dirtyBytes(MoveOutcome outcome) {
     GuestView guest = guests.get(outcome.id());
     boolean known = guest != null && guest.dirtyBytes() < guest.imageBytes();
@@ -483,9 +499,8 @@ final class OutgoingMigrations {
   }
 
   /**
-   * Tunes are in force. A change that was made at this node is a line of the ledger: what moves
-   * gain before and after it is then to be seen in one place. The first ones are none: they were in
-   * force before the node began.
+   * Applies new tunes. A change made on this node is recorded in the ledger, so that the gains
+   * before and after it can be compared. The initial tunes predate this run and are not recorded.
    */
   void tuned(Tunes newer, SchedulerTime now) {
     String changes = tunes == null ? "" : newer.changesSince(tunes);
@@ -501,7 +516,7 @@ final class OutgoingMigrations {
     tunes = newer;
   }
 
-  /** Moves of which nothing has been heard for too long. */
+  /** Returns a failure outcome for each migration that has timed out. */
   List<MoveOutcome> silent(long bootMillis) {
     return moving.values().stream()
         .filter(move -> bootMillis - move.sinceMillis() > settings.movePatience().toMillis())
@@ -512,16 +527,17 @@ final class OutgoingMigrations {
         .toList();
   }
 
-  /** What the moves of this node have gained. */
   MigrationAuditor audit() {
     return audit;
   }
 
-  /** Why a user's wish can't be; null when it can. */
+  /**
+   * Validates a manual migration request. Returns the refusal, or null if the request may proceed.
+   */
   MoveOutcome refusal(Scheduler.Move wish, ClusterView picture) {
     GuestView guest = guests.get(wish.id());
     if (guest == null || guest.phase() == Phase.LEFT) {
-      // The home says that it is here: soon, or just now.
+      // The home lists the task on this node, so it is about to arrive or has just left.
       return MoveOutcome.refused(wish.id(), Stay.because(StayReason.NOT_SETTLED));
     }
     if (!guest.spec().movesBy().moves()) {

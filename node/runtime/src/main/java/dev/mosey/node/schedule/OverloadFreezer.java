@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Freezes what runs here when this node has too much to do or too little memory. */
+/** Freezes guests when this node is overloaded or short of memory. */
 final class OverloadFreezer {
   private static final Logger LOG = LoggerFactory.getLogger(OverloadFreezer.class);
 
@@ -29,14 +29,14 @@ final class OverloadFreezer {
     this.rules = rules;
   }
 
-  /** How many more processes may be invited; {@link Integer#MAX_VALUE} = any number. */
+  /** Returns how many more tasks the node may accept, or {@link Integer#MAX_VALUE} for no limit. */
   int room() {
     return room;
   }
 
   /**
-   * One round, after the balancer has had its chance to move what can move; whether there is room
-   * for more or for fewer now.
+   * Runs one round and returns true if the admission limit has changed. Called after the balancer,
+   * so that migration is tried before freezing.
    */
   boolean round(
       ClusterView picture,

@@ -16,13 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets others' processes in only while the owner of this machine does not need it. Those that are
- * here then stand still; after a while those leave that lose nothing by it and find room elsewhere.
+ * Admits other homes' tasks only while the machine's owner is inactive. When the owner returns,
+ * guests are suspended. After a delay, those that can be checkpointed migrate to nodes with free
+ * capacity.
  */
 final class OwnerActivityGate {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerActivityGate.class);
 
-  /** Who found no way out may try again after so long. */
+  /** The delay before a guest's migration is retried. */
   private static final long AGAIN_MILLIS = 15_000;
 
   private final NodeName self;
@@ -44,12 +45,15 @@ final class OwnerActivityGate {
     return door.isOpen() || home.equals(self);
   }
 
-  /** Whom the node lets in, where its switch says this. */
+  /** Returns the node's effective mode, given the mode that the operator has set. */
   Mode mode(Mode switched) {
     return switched == Mode.OPEN ? door.mode() : switched;
   }
 
-  /** One look at the machine; whether it lets in others than before, or for another reason not. */
+  /**
+   * Updates the gate from an observation of the machine. Returns true if the gate's mode has
+   * changed.
+   */
   boolean look(GuestAdmission.Seen seen, long nowMillis) {
     Mode before = door.mode();
     door = door.look(rules, seen, nowMillis);
@@ -65,11 +69,11 @@ final class OwnerActivityGate {
   }
 
   /**
-   * Sends away what has stood still for long enough.
+   * Migrates guests that have been suspended for long enough.
    *
-   * @param planner where these would go, for a reason
-   * @param most departures at once
-   * @param begin begins one
+   * @param planner selects targets for the given tasks and reason
+   * @param most the maximum number of migrations to start
+   * @param begin starts a migration
    */
   void round(
       OutgoingMigrations moves,

@@ -26,11 +26,17 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes room on this node for whom it is there first, and keeps what is free for them. */
+/**
+ * Preempts guests for partner clusters with better precedence, and holds the freed capacity for
+ * them.
+ */
 final class Preemptor {
   private static final Logger LOG = LoggerFactory.getLogger(Preemptor.class);
 
-  /** Who was told to leave and is here after this was not able to, and may be told again. */
+  /**
+   * A preempted guest that is still here after this time failed to leave and may be preempted
+   * again.
+   */
   private static final long TOLD_MILLIS = 15_000;
 
   private final NodeName self;
@@ -49,19 +55,19 @@ final class Preemptor {
     guests = changed;
   }
 
-  /** Whether that home is invited: it may send here, and nobody better waits. */
+  /** True if the home may use this node and no home with better precedence is waiting. */
   boolean admits(ClusterView picture, NodeName home) {
     return picture.allows(home, self)
         && (picture.partners().none() || picture.partners().precedence(home, self) <= invited);
   }
 
   /**
-   * One round: guests of worse partners leave for better work, to another node or frozen to their
-   * home; whether other homes are invited than before.
+   * Runs one preemption round. Each victim migrates to another node, or is frozen and returned to
+   * its home. Returns true if the precedence required for capacity offers has changed.
    *
-   * @param planner where these would go, for a reason
-   * @param begin begins a departure
-   * @param host freezes who finds no other node
+   * @param planner selects targets for the given tasks and reason
+   * @param begin starts a migration
+   * @param host receives the freeze commands for victims without a target
    */
   boolean round(
       ClusterView picture,

@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** The invitations that this node's host gives to homes. */
+/** Creates the capacity offers that this node's host sends to homes. */
 final class ResourceOffers {
   private final HostId self;
   private final ScheduleSettings settings;
@@ -59,18 +59,21 @@ final class ResourceOffers {
     guests = changed;
   }
 
-  /** For what a home wishes room to be kept here, or null; whether others are offered less now. */
+  /**
+   * Sets a home's reservation request, or withdraws it if null. Returns true if the reserved job
+   * changed.
+   */
   boolean wish(NodeName home, RoomWish wish, SchedulerTime now) {
     return keeping.wish(home, wish, now.boot());
   }
 
-  /** What this node's home would start next, or null, and how many tasks wait there. */
+  /** Sets the local home's next job (null if none) and its number of pending tasks. */
   void queue(NextJob next, long waiting) {
     nextHere = next;
     waitingHere = waiting;
   }
 
-  /** Whether room is held back for the home whose turn it is. */
+  /** True if capacity is held for the home that is next in fair-share order. */
   boolean isHeld() {
     return held;
   }
@@ -115,7 +118,7 @@ final class ResourceOffers {
     return guest.phase() == Phase.ARRIVING ? now.wall() : guest.arrivedAtMillis();
   }
 
-  /** Tells the host for what room is kept, if that is another wish than it was told last. */
+  /** Sends the active reservation to the host if it has changed. */
   void tell(Consumer<ProcessHost.Command> host, SchedulerTime now) {
     RoomWish first =
         keeping
@@ -128,7 +131,7 @@ final class ResourceOffers {
     }
   }
 
-  /** The next round tells all who are invited, news or not. */
+  /** Makes the next round resend all offers, even unchanged ones. */
   void repeat() {
     repeat = true;
   }
@@ -138,7 +141,7 @@ final class ResourceOffers {
   }
 
   /**
-   * Answers a home that asks, as soon as this node knows itself.
+   * Responds to a home's probe. Does nothing until this node's guests and load are known.
    *
    * @param room as for {@link #round}
    */
@@ -172,18 +175,18 @@ final class ResourceOffers {
     return guests.diskFull() ? 0 : Math.min(room, guests.freeSlots());
   }
 
-  /** Beyond the slots nobody is let in where load matters. */
+  /** Prefetching is disabled while an admission limit applies or the disk is full. */
   private int ahead(int room) {
     return room == Integer.MAX_VALUE && !guests.diskFull() ? guests.ahead() : 0;
   }
 
   /**
-   * The invitations to send now, by home; empty until the host has said what is free. Where nothing
-   * waits and the last one is as good, none is sent unless {@link #repeat} was asked for.
+   * Returns the offers to send now, by home; empty until the host has reported its free capacity.
+   * An idle home whose last offer is still adequate gets none, unless {@link #repeat} was called.
    *
-   * @param room no more processes than these are invited, whatever is free; {@link
-   *     Integer#MAX_VALUE} = any number
-   * @param admits which homes are invited at all
+   * @param room the maximum number of tasks to offer regardless of free capacity; {@link
+   *     Integer#MAX_VALUE} for no limit
+   * @param admits selects the homes that may receive offers
    */
   Map<NodeName, Invitation> round(
       ClusterView picture,
@@ -219,7 +222,10 @@ final class ResourceOffers {
     return invitations;
   }
 
-  /** To a home where nothing waits it only matters whether there is any room. */
+  /**
+   * True if the home needs a new offer. An idle home only needs to know whether any capacity is
+   * free.
+   */
   private boolean isNews(NodeName home, Share share, boolean claims) {
     Invitation last = told.get(home);
     return last == null

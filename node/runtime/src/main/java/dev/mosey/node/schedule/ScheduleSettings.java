@@ -8,27 +8,28 @@ import dev.mosey.policy.partner.PreemptionPolicy;
 import java.time.Duration;
 
 /**
- * How a node places, invites and moves. See {@code mosd.schedule} in {@code reference.conf}.
+ * The settings for placement, capacity offers and migration. See {@code mosd.schedule} in {@code
+ * reference.conf}.
  *
- * @param lookAhead jobs tried behind the first that fits nowhere
- * @param invitations homes invited beside the own one
- * @param invitationInterval between two repetitions
- * @param invitationPause between two changes
- * @param enquiries hosts asked how they are before something is placed
- * @param enquiryPatience how long their answers are waited for
- * @param invitationAgeMax how long an invitation stands
- * @param placingMax how long what was placed may take to be counted by its host
- * @param visibleAfter how long what is under way may take to show in its target's report
- * @param movesUnderWay most automatic moves at once
- * @param backOff after a first failure
- * @param backOffMax after many
- * @param movePatience without news a move has failed
- * @param evacuationPatience for a place to be found
- * @param ledgerBytes size of the ledger's file
- * @param ledgerLines kept in memory
- * @param freeze when what runs here is frozen
- * @param owners when guests make room for better ones
- * @param door when guests are let in at all, and may run
+ * @param lookAhead the number of jobs tried after the first that fits nowhere
+ * @param invitations the number of other homes that receive capacity offers
+ * @param invitationInterval the interval at which offers are resent
+ * @param invitationPause the minimum time between offer updates
+ * @param enquiries the maximum number of hosts probed before placement
+ * @param enquiryPatience the timeout for probe responses
+ * @param invitationAgeMax the age at which an offer expires
+ * @param placingMax the maximum time for a host to accept a placed task
+ * @param visibleAfter the maximum time until an in-flight task appears in its target's report
+ * @param movesUnderWay the maximum number of concurrent automatic migrations
+ * @param backOff the backoff after the first failed migration
+ * @param backOffMax the maximum backoff
+ * @param movePatience the time after which a migration without a result counts as failed
+ * @param evacuationPatience how long an evacuation waits for targets
+ * @param ledgerBytes the maximum size of the ledger file
+ * @param ledgerLines the number of ledger entries kept in memory
+ * @param freeze the rules for freezing guests under overload
+ * @param owners the rules for preemption between partner clusters
+ * @param door the rules for admitting guests based on owner activity and time of day
  */
 public record ScheduleSettings(
     int lookAhead,
@@ -54,13 +55,13 @@ public record ScheduleSettings(
   private static final Duration HOUR = Duration.ofHours(1);
   private static final double LOAD_MOST = 10_000;
 
-  /** The kernel notes only one touch in eight seconds. */
+  /** The kernel records terminal activity only once every eight seconds. */
   private static final Duration IDLE_LEAST = Duration.ofSeconds(10);
 
   /**
-   * Reads its section; what is wrong goes to the problems of that.
+   * Parses the sections and records invalid values as configuration problems.
    *
-   * @param guests the section that says when they are let in
+   * @param guests the section that configures guest admission
    */
   public static ScheduleSettings read(ConfigSection section, ConfigSection guests) {
     ScheduleSettings settings =

@@ -48,103 +48,104 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Places what waits at this node's home, invites work to this node, and owns every move away from
- * it.
+ * The actor that places the local home's pending tasks, offers this node's capacity to homes, and
+ * starts every migration away from this node.
  *
- * <p>One state, three loops. <em>Placing</em>: a change of the queue or an invitation asks for a
- * round, once for all that is in the mailbox; its matches go to the home. <em>Inviting</em>: when
- * what is free here changes, and from time to time, homes are told. <em>Moving</em>: each round the
- * policy decides and the host is told, within the bound of moves under way; drain, expel and moves
- * by hand go the same way. Nobody else begins a move.
+ * <p>The actor runs three loops. <em>Placement</em>: a queue change or an offer triggers a round,
+ * coalesced over the messages in the mailbox, whose assignments go to the home. <em>Offers</em>:
+ * homes are notified when free capacity changes, and periodically. <em>Migration</em>: in each
+ * round, the policy's decisions go to the host, up to the concurrency limit. Drain, expel and
+ * manual migration use the same path.
  */
 public final class Scheduler {
 
-  /** What a scheduler understands. */
+  /** A message to the scheduler. */
   public sealed interface Command {}
 
-  /** An invitation from a host. */
+  /** A capacity offer from a host, or a probe from a home. */
   public record Received(Envelope envelope) implements Command {}
 
   /**
-   * The best of what waits at this node's home, and how many wait in all.
+   * Reports the state of the local home's queue.
    *
-   * @param heads in order, bounded
-   * @param waiting all of them
-   * @param silent hosts whose invitations stand no longer
+   * @param heads a bounded prefix of the queue, in order
+   * @param waiting the total number of pending tasks
+   * @param silent the unresponsive hosts, whose offers are no longer valid
    */
   public record QueueChanged(List<QueueHead> heads, long waiting, Set<NodeName> silent)
       implements Command {}
 
-  /** What runs here. */
+  /** Reports the tasks on this node. */
   public record GuestsChanged(ProcessHost.Guests guests) implements Command {}
 
-  /** The table of loads. */
+  /** Delivers a new snapshot of the load table. */
   public record LoadsChanged(LoadSnapshot loads) implements Command {}
 
-  /** New tunes are in force. */
+  /** Delivers new tunes. */
   public record TunesChanged(TuneSet tunes) implements Command {}
 
-  /** Which nodes are members and which of them do not answer now. */
+  /** Reports the current members and which of them are unreachable. */
   public record MembersChanged(Set<NodeName> members, Set<NodeName> unreachable)
       implements Command {}
 
   /**
-   * By hand, drain or expel: the differential, locks and residency do not count.
+   * Requests a migration regardless of the differential, locks and residency.
    *
-   * @param id the process, which runs here
-   * @param target where to; null = the best other node
-   * @param reason word of the move ledger: {@code hand}, {@code home}, ...
-   * @param replyTo told once, when the move has ended in any way
+   * @param id a task that runs on this node
+   * @param target the target node, or null for the best other node
+   * @param reason the reason for the move ledger, such as {@code hand} (manual) or {@code home}
+   * @param replyTo notified once, when the migration succeeds or fails
    */
   public record Move(
       ProcessId id, NodeName target, String reason, ActorRef<ProcessHost.MoveOutcome> replyTo)
       implements Command {}
 
-  /** The way to another node has been measured. */
+  /** Reports a new measurement of the link to another node. */
   public record LinkMeasured(NodeName to, LinkMeasurement link) implements Command {}
 
   /**
-   * Switches this node; kept over restarts.
+   * Changes and persists this node's switches. Null leaves a value unchanged.
    *
-   * @param mode whom it lets in; null = as it is
-   * @param stay whether its processes stay when the balancer would move them; null = as it is
-   * @param ownStay the same of those whose home it is
-   * @param replyTo told what is in force now, in one line
+   * @param mode determines which tasks the node accepts
+   * @param stay true to stop the balancer from migrating any task away
+   * @param ownStay true to stop the balancer from migrating the local home's tasks away
+   * @param replyTo receives a one-line description of the new state
    */
   public record SetMode(Mode mode, Boolean stay, Boolean ownStay, ActorRef<String> replyTo)
       implements Command {}
 
   /**
-   * Move everything that can move to other nodes, as {@code expel} and {@code drain} do.
+   * Migrates all selected tasks that can migrate to other nodes, for {@code expel} and {@code
+   * drain}.
    *
-   * @param reason word of the move ledger
-   * @param whose which of those that run here
-   * @param patience with what finds no room elsewhere; null for the usual one
-   * @param replyTo told when nothing more can be moved
+   * @param reason the reason for the move ledger
+   * @param whose selects the tasks to migrate
+   * @param patience how long to wait for capacity on other nodes; null for the default
+   * @param replyTo notified when no more tasks can be migrated
    */
   public record Evacuate(
       String reason, Predicate<ProcessId> whose, Duration patience, ActorRef<Evacuated> replyTo)
       implements Command {
-    /** With the usual patience. */
+    /** Uses the default timeout. */
     public Evacuate(String reason, Predicate<ProcessId> whose, ActorRef<Evacuated> replyTo) {
       this(reason, whose, null, replyTo);
     }
   }
 
-  /** Reads what it knows; the function must be quick and must not keep the view. */
+  /** Queries the scheduler's state. The function must be fast and must not retain the view. */
   public record Read<T>(Function<SchedulerView, T> question, ActorRef<T> replyTo)
       implements Command {}
 
   /**
-   * What came of an evacuation.
+   * The result of an evacuation.
    *
-   * @param moves each that was tried
-   * @param left what still runs here, and why
+   * @param moves the outcome of each attempted migration
+   * @param left the tasks that remain on this node, with the reasons
    */
   public record Evacuated(
       List<ProcessHost.MoveOutcome> moves, SortedMap<ProcessId, StayReason> left) {}
 
-  /** Since when nobody has touched this machine; {@link Long#MAX_VALUE} = nobody is there. */
+  /** Reports the time since the last user activity, or {@link Long#MAX_VALUE} if none was found. */
   public record KeyboardSeen(long idleMillis) implements Command {}
 
   private record PlaceNow() implements Command {}
@@ -182,7 +183,7 @@ public final class Scheduler {
   private boolean inviteAsked;
   private long invitedAtMillis;
 
-  /** Starts its rounds at once. */
+  /** Creates the actor, which starts its rounds immediately. */
   public static Behavior<Command> create(SchedulerDependencies parts) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new Scheduler(context, timers, parts).running()));
@@ -272,7 +273,7 @@ public final class Scheduler {
             m.patience() == null ? parts.settings().evacuationPatience() : m.patience();
         long until = now().boot() + patience.toMillis();
         evacuations.add(new EvacuationProgress(m.reason(), m.whose(), until, m.replyTo()));
-        parts.mode().accept(Mode.DRAINING); // nobody shall send here what is being sent away
+        parts.mode().accept(Mode.DRAINING); // Stop peers from sending tasks here.
         inviteSoon();
         evacuate();
       }
@@ -337,19 +338,19 @@ public final class Scheduler {
     }
   }
 
-  /** A home wishes room to be kept here; who has been offered it hears at once that it is gone. */
+  /** Applies a home's reservation request, and promptly updates the offers that it affects. */
   private void wished(NodeName home, RoomWish wish) {
     if (inviting.wish(home, wish, now())) {
       inviteSoon();
     }
   }
 
-  /** How many more are let in; {@link Integer#MAX_VALUE} = as many as there is room for. */
+  /** Returns how many more tasks are admitted; {@link Integer#MAX_VALUE} means as many as fit. */
   private int room() {
     return switches.invites() && evacuations.isEmpty() ? freezing.room() : 0;
   }
 
-  /** One round for all that lies in the mailbox before it. */
+  /** Schedules a single placement round after the messages that are already in the mailbox. */
   private void placeSoon() {
     if (!placeAsked) {
       placeAsked = true;
@@ -364,7 +365,7 @@ public final class Scheduler {
       timers.startSingleTimer(new PlaceNow(), parts.settings().enquiryPatience());
     }
     if (placing.enquires(now)) {
-      return; // the last answer, or the end of the patience, brings the next round
+      return; // The last probe response or the timeout triggers the next round.
     }
     List<Assignment> assignments = placing.round(picture, policy, parts.random(), now);
     if (!assignments.isEmpty()) {
@@ -459,7 +460,7 @@ public final class Scheduler {
               parts.host(),
               now.boot())
           || room) {
-        inviteSoon(); // what waits shall not wait for the next repetition
+        inviteSoon(); // Do not make pending tasks wait for the periodic resend.
       }
     }
     for (ProcessId id : moves.audit().toAsk(now.boot())) {
@@ -530,7 +531,7 @@ public final class Scheduler {
     wish.replyTo().tell(self + " is " + switches);
   }
 
-  /** The next steps of drains and expels; those that can do no more are answered. */
+  /** Advances all evacuations and replies to those that have finished. */
   private void evacuate() {
     if (evacuations.removeIf(this::evacuated) && evacuations.isEmpty()) {
       parts.mode().accept(door.mode(switches.mode()));

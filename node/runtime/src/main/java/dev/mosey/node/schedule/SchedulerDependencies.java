@@ -17,22 +17,20 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * What a scheduler works with.
+ * The dependencies of the scheduler.
  *
- * @param settings of its section
- * @param post to the other nodes
- * @param ledger of moves; closed with the actor
- * @param kept the switches
- * @param costs measured by moves
- * @param clock for ages
- * @param wall for what users see
- * @param random for ties
- * @param home takes what is to be placed
- * @param host takes moves and the mode
- * @param mode told this node's mode, at the start and when it changes
- * @param next told what would start next at this node's home, or null, when that changes
- * @param fates what has become of a process, as its home says; empty when that does not know it
- * @param has what a node has for jobs that ask for it by name: {@code ClusterLifecycle.has}
+ * @param ledger the move ledger; closed when the actor stops
+ * @param kept persists the node's mode and switches
+ * @param costs the measured migration costs
+ * @param clock the monotonic clock, for ages and timeouts
+ * @param wall the wall clock, for times shown to users
+ * @param random used to break ties
+ * @param home receives placement commands
+ * @param host receives migration commands and mode changes
+ * @param mode receives this node's mode at startup and on every change
+ * @param next receives the local home's next job, or null, when it changes
+ * @param fates queries a task's home for its status; empty if the home does not know the task
+ * @param has returns a node's labels and named resources
  */
 public record SchedulerDependencies(
     ScheduleSettings settings,

@@ -1,9 +1,9 @@
 package dev.mosey.node.schedule;
 
 /**
- * One moment by both clocks.
+ * A simultaneous reading of both clocks.
  *
- * @param boot milliseconds of the boot clock: for ages
- * @param wall epoch milliseconds: for what users and other machines see
+ * @param boot milliseconds on the boot clock, for ages and timeouts
+ * @param wall epoch milliseconds, for times that users and other machines see
  */
 record SchedulerTime(long boot, long wall) {}

@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** What a scheduler knows, for readers; valid only while the question is asked. */
+/** A read-only view of the scheduler's state, valid only while the query function runs. */
 public record SchedulerView(
     Switches switches,
     MoveLedger ledger,
@@ -42,53 +42,53 @@ public record SchedulerView(
     BalancePolicy policy,
     NodeName self,
     SchedulerTime now) {
-  /** What moves from here to other nodes cost, as far as it is known. */
+  /** Returns the known costs of migrating from this node to each other node. */
   public List<LinkView> links() {
     return owned.costs().all(Instant.ofEpochMilli(now.wall())).entrySet().stream()
         .map(entry -> entry.getValue().view(self.value(), entry.getKey().value()))
         .toList();
   }
 
-  /** Whether the processes here stay when the balancer would move them. */
+  /** True if the balancer may not migrate any task away from this node. */
   public boolean stay() {
     return switches.stay();
   }
 
-  /** Whether those stay whose home this node is. */
+  /** True if the balancer may not migrate the local home's tasks away from this node. */
   public boolean ownStay() {
     return switches.ownStay();
   }
 
   /**
-   * The end of the move ledger, newest first.
+   * Returns the most recent entries of the move ledger, newest first.
    *
-   * @param id only of this process; null = of all
+   * @param id the task to filter by, or null for all tasks
    */
   public List<MoveView> moves(ProcessId id, int limit) {
     return ledger.tail(id, limit);
   }
 
-  /** Why a process that runs here stayed in the last round of balancing. */
+  /** Returns why a task on this node did not migrate in the last balancing round. */
   public Optional<Stay> stay(ProcessId id) {
     return Optional.ofNullable(owned.stays().get(id));
   }
 
-  /** A process that is here. */
+  /** Returns the task if it is on this node. */
   public Optional<GuestView> guest(ProcessId id) {
     return Optional.ofNullable(owned.guest(id));
   }
 
-  /** What a move of a process from here to each of the others would bring. */
+  /** Estimates the gain and cost of migrating the task to each other node. */
   public List<MoveEstimate> prospects(ProcessId id) {
     return owned.prospects(id, picture, policy, now);
   }
 
   /**
-   * Whether a waiting task of this job could start on each node now, one line each.
+   * Explains for each node whether a pending task of the job could start there now.
    *
-   * @param job its id; null when it is none yet
-   * @param refused nodes that lack what it needs, with their words
-   * @param needs what the machine must be on which it goes on; null = any
+   * @param job the job's id, or null if it has not been submitted
+   * @param refused the reasons given by nodes that rejected the job for a missing requirement
+   * @param needs the requirements for restoring the task's image, or null if there are none
    */
   public List<WhyView.Candidate> candidates(
       JobId job, JobSpec spec, Map<NodeName, Reason> refused, MachineCompatibility needs) {
@@ -109,12 +109,14 @@ public record SchedulerView(
         .toList();
   }
 
-  /** What the machine must be on which a live program goes on that runs at this node; or null. */
+  /**
+   * Returns the requirements for restoring a live checkpoint taken on the node, or null if unknown.
+   */
   public MachineCompatibility needsAt(NodeName node) {
     return picture.needsAt(node);
   }
 
-  /** The same with the reason that its owner gives it. */
+  /** Adds the specific reason why the candidate's node is closed, if the node reports one. */
   private WhyView.Candidate closed(WhyView.Candidate each) {
     String why =
         each.cause() == Cause.NODE_CLOSED && !each.lasting()
@@ -144,8 +146,8 @@ public record SchedulerView(
   }
 
   /**
-   * Why no node of the cluster could run this job, busy or not; empty while one could, or may when
-   * more is known of it.
+   * Explains why no node could run the job even when idle. Returns empty if one could, or if an
+   * allowed node has not reported yet.
    */
   public Optional<String> hopeless(JobSpec spec) {
     List<OfferedCapacity> rooms = rooms();
@@ -156,9 +158,10 @@ public record SchedulerView(
   }
 
   /**
-   * Where so many new processes would go, and why; shorter when nothing has room.
+   * Predicts and explains where {@code count} new tasks would be placed. Returns fewer choices if
+   * capacity runs out.
    *
-   * @param allowed which nodes count
+   * @param allowed selects the nodes to consider
    */
   public List<BestNodes.Choice> best(Resources request, int count, Predicate<NodeName> allowed) {
     return BestNodes.choose(
@@ -171,7 +174,7 @@ public record SchedulerView(
         count);
   }
 
-  /** Whether the moves of this node pay, in one line. */
+  /** Returns a one-line summary of this node's realised migration gains. */
   public String movesPay() {
     return owned.audit().sentence();
   }

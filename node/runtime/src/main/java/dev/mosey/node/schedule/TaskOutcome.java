@@ -3,9 +3,9 @@ package dev.mosey.node.schedule;
 import dev.mosey.protocol.id.NodeName;
 
 /**
- * What has become of a process, as its home says.
+ * The status of a task as reported by its home.
  *
- * @param host where it is now; null when it is nowhere
- * @param endedMillis when it ended, epoch milliseconds; 0 while it has not
+ * @param host the task's current host, or null if it has none
+ * @param endedMillis the finish time in epoch milliseconds, or 0 if the task has not finished
  */
 public record TaskOutcome(NodeName host, long endedMillis) {}

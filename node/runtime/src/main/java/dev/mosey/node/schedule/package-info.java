@@ -1,2 +1,4 @@
-/** Placing what waits, inviting work, and all moves away from this node. */
+/**
+ * Places pending tasks, offers this node's capacity, and manages migrations away from this node.
+ */
 package dev.mosey.node.schedule;

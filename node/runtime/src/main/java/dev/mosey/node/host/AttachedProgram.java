@@ -10,14 +10,14 @@ import dev.mosey.protocol.job.Pipes;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A command of the operating system, for the client that is attached to it. */
+/** Adapts a running command to the {@link Attachment} that connects it to its client. */
 final class AttachedProgram implements Attachment.Program {
   private static final int SIGHUP = 1;
   private static final int SIGCONT = 18;
   private static final int SIGSTOP = 19;
   private static final int SIGTSTP = 20;
 
-  /** What a terminal takes for the end of its input: Ctrl-D. */
+  /** The terminal's EOF character, Ctrl-D. */
   private static final byte[] END_OF_INPUT = {4};
 
   private final KeeperWorkload body;
@@ -26,9 +26,9 @@ final class AttachedProgram implements Attachment.Program {
   private final SharedOutputCredit readers;
 
   /**
-   * A program that has begun.
+   * Wraps a started workload.
    *
-   * @param readers of what it writes, if its home keeps that too; or null
+   * @param readers the shared output credit if the home also stores the output, otherwise null
    */
   AttachedProgram(
       KeeperWorkload body, boolean hasTerminal, boolean readsItself, SharedOutputCredit readers) {
@@ -39,8 +39,10 @@ final class AttachedProgram implements Attachment.Program {
   }
 
   /**
-   * Gives the program itself what its client has on this machine, but for what has to pass here to
-   * be kept; returns whether its standard input is among it.
+   * Connects the program directly to the pipes of a client on this machine. Output that the home
+   * also stores must still pass through the daemon.
+   *
+   * @return true if stdin was connected directly
    */
   static boolean usePipes(
       Attached wish, WorkloadSpec.Builder builder, Map<String, String> variables) {
@@ -79,8 +81,8 @@ final class AttachedProgram implements Attachment.Program {
   }
 
   /**
-   * The kernel drops SIGTSTP where nobody of the same session could wake the program again; with a
-   * terminal its warden could.
+   * Sends SIGSTOP instead of SIGTSTP if there is no terminal, because the kernel discards SIGTSTP
+   * for an orphaned process group. With a terminal, the warden is in the same session.
    */
   @Override
   public void signal(int number) {

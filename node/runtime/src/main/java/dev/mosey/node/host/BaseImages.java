@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Older images of processes that may come to here, brought while those still run: of the image that
- * is packed when one stands still, only what has changed has to follow.
+ * Pre-copies the base images of tasks that may migrate to this node while they still run at the
+ * source. Only the changed blocks then have to be transferred during the downtime.
  */
 final class BaseImages {
   private static final Logger LOG = LoggerFactory.getLogger(BaseImages.class);
@@ -29,9 +29,10 @@ final class BaseImages {
   private long number;
 
   /**
-   * There are none yet.
+   * Creates an empty collection.
    *
-   * @param directory on the file system of the blobs, where the copies are cheap to take
+   * @param directory holds the copies; on the blob store's file system, so that they can be moved
+   *     there cheaply
    */
   BaseImages(BlobSource source, Path directory) {
     this.source = source;
@@ -39,9 +40,9 @@ final class BaseImages {
   }
 
   /**
-   * Begins to bring what the offer names.
+   * Starts copying the offer's base image.
    *
-   * @return complete when no more will come: with its file, or null when there is none
+   * @return completes when the transfer stops, with the file, or with null if there is no copy
    */
   synchronized CompletionStage<Path> bring(NodeName from, Offer offer) {
     BaseCopy known = copies.get(offer.id());
@@ -65,12 +66,12 @@ final class BaseImages {
     return copy.done();
   }
 
-  /** The one of this process, which is the caller's from now on; null when there is none. */
+  /** Removes and returns the task's copy, which the caller must close; null if there is none. */
   synchronized BaseCopy take(ProcessId id) {
     return copies.remove(id);
   }
 
-  /** Forgets those of processes that will not come. */
+  /** Deletes the copies of tasks that are no longer expected. */
   synchronized void keepOnly(Predicate<ProcessId> expected) {
     copies
         .entrySet()

@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Where a command saves itself, and beside it what it has committed while it runs. */
+/**
+ * Manages the directory to which a command writes its checkpoints, and a sibling directory that
+ * holds a committed checkpoint while it is archived.
+ */
 final class CheckpointDirectory {
   private final WorkloadServices place;
   private final Users users;
@@ -38,7 +41,7 @@ final class CheckpointDirectory {
     return path;
   }
 
-  /** Makes it as it was saved, or empty for null. */
+  /** Replaces the directory's contents with the image, or clears it if the image is null. */
   void unpack(Blob image) throws IOException {
     if (image == null) {
       users.run(user, this::empty);
@@ -60,8 +63,8 @@ final class CheckpointDirectory {
   }
 
   /**
-   * The same, but for the large files of that name: they are left in the image, which the caller
-   * knows to be sound.
+   * Like {@link #unpack}, but skips large files whose names match, and returns their locations in
+   * the image. The caller must already have verified the image.
    */
   List<DirectoryImage.Left> unpackBut(Blob image, Pattern name, long bytesMin) throws IOException {
     try (FileChannel bytes = place.blobs().read(image.sha256())) {
@@ -81,7 +84,10 @@ final class CheckpointDirectory {
     }
   }
 
-  /** Moves a committed checkpoint out of the program's sight: from then on nobody changes it. */
+  /**
+   * Moves a committed checkpoint out of the program's directory, so that it can no longer change.
+   * Returns false if there is none.
+   */
   boolean takeAway() throws IOException {
     return users.as(
         user,
@@ -97,9 +103,9 @@ final class CheckpointDirectory {
   }
 
   /**
-   * Packs what was taken away, or else the whole directory.
+   * Archives the detached commit, or else the whole directory, into a blob.
    *
-   * @param named told its name as soon as it can be read, before it is durable
+   * @param named receives the blob as soon as it is readable, before it is durable
    */
   Packed pack(boolean takenAway, Consumer<Blob> named) throws IOException {
     Blob blob;
@@ -114,17 +120,17 @@ final class CheckpointDirectory {
     return new Packed(blob, DirectoryImage.FORMAT, -1, -1);
   }
 
-  /** Puts a file beside what the program has committed. */
+  /** Adds a file to the committed checkpoint. */
   void add(String name, byte[] content) throws IOException {
     users.as(user, () -> Files.write(path.resolve(Checkpointer.COMMIT).resolve(name), content));
   }
 
-  /** Whether there is such a file. */
+  /** Returns true if the committed checkpoint contains the file. */
   boolean has(String name) throws IOException {
     return users.as(user, () -> Files.exists(path.resolve(Checkpointer.COMMIT).resolve(name)));
   }
 
-  /** Takes such a file out of what was unpacked; null when there is none. */
+  /** Reads and deletes a file of the unpacked image; returns null if it does not exist. */
   byte[] take(String name) throws IOException {
     return users.as(
         user,
@@ -139,12 +145,11 @@ final class CheckpointDirectory {
         });
   }
 
-  /** What was taken away is of no more use. */
   void forget() throws IOException {
     users.run(user, () -> Trees.delete(committed));
   }
 
-  /** What was taken away lies again where the program has put it. */
+  /** Moves the detached commit back into the program's directory. */
   void giveBack() throws IOException {
     Path commit = path.resolve(Checkpointer.COMMIT);
     users.as(user, () -> Files.move(committed, commit, StandardCopyOption.ATOMIC_MOVE));

@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a command is packed, and goes on from what was packed. This one does it itself: asked by
- * SIGTERM it saves into its directory and exits with {@value #SAVED}, the directory is packed, and
- * it is started again from it, here or elsewhere. While it runs, a directory that it renames to
- * {@value #COMMIT} inside its own is taken as a checkpoint. Its caller's lock guards it, but for
- * what says otherwise.
+ * Checkpoints and restores a command. This base class implements application-level checkpoints: on
+ * SIGTERM the program saves its state to its checkpoint directory and exits with {@value #SAVED}.
+ * The directory is archived, and the program is restarted from it on this or another node. A
+ * running program can also commit a checkpoint by renaming a subdirectory to {@value #COMMIT}.
+ *
+ * <p>Guarded by the caller's lock unless noted otherwise.
  */
 class Checkpointer {
-  /** The exit status that says: saved, go on from there. */
+  /** The exit code with which a program reports that it has written a checkpoint. */
   static final int SAVED = 85;
 
   /** The name under which a running program commits a checkpoint. */
@@ -49,7 +50,9 @@ class Checkpointer {
     this.checkpoints = new CheckpointDirectory(order, place);
   }
 
-  /** That of this command, or null where it can't be packed. */
+  /**
+   * Returns the checkpointer for the job's migration mode, or null if that mode has no checkpoints.
+   */
   static Checkpointer of(
       WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
     return switch (order.spec().move()) {
@@ -59,38 +62,41 @@ class Checkpointer {
     };
   }
 
-  /** Why it can't be packed on this node; or null. */
+  /** Returns why the command cannot be checkpointed on this node, or null if it can. */
   String unable() {
     return null;
   }
 
-  /** What is started in place of the program. */
+  /** Returns the command line that runs the program, including any helper. */
   List<String> command(List<String> program) throws IOException {
     return program;
   }
 
-  /** The directory that the program is told of, or null. */
+  /** Returns the value of {@code MOSEY_CHECKPOINT_DIR}, or null to leave it unset. */
   Path told() {
     return checkpoints.path();
   }
 
-  /** Whether it is steered over its control channel. */
   boolean isSteered() {
     return false;
   }
 
-  /** Whether its files come with its image, if there is one. */
+  /** Returns true if images include the staged working directory. */
   boolean bringsFiles() {
     return false;
   }
 
-  /** Makes its directory as it was saved, or empty for null; needs the disk and no lock. */
+  /**
+   * Fills the checkpoint directory from the image, or clears it if the image is null. Blocks on
+   * disk I/O and needs no lock.
+   */
   void lay(Blob image) throws IOException {
     checkpoints.unpack(image);
   }
 
   /**
-   * Prepares the files outside the image for the program to resume; blocks. After {@link #lay}.
+   * Prepares the files outside the image for the program to resume. Blocks; call after {@link
+   * #lay}.
    *
    * @return why the program must not resume, or null
    */
@@ -98,22 +104,24 @@ class Checkpointer {
     return null;
   }
 
-  /** What has come with its image for its client; or null. After {@link #lay}. */
+  /**
+   * Returns the attached client's stream state from the image, or null. Call after {@link #lay}.
+   */
   final StreamHandoverState streams() throws IOException {
     byte[] came = checkpoints.take(STREAMS);
     StreamHandoverState streams = came == null ? null : Json.parse(came, StreamHandoverState.class);
-    // The program could have written it, and be after another one's client.
+    // The program could have forged the file to hijack another task's client.
     return streams == null || !streams.id().equals(order.id()) ? null : streams;
   }
 
   /**
-   * Asks it to save itself and end: SIGTERM, once that would not simply end the program. One that
-   * was started a moment ago may not have come to its handler, and one without any must not die
-   * because it was to move.
+   * Asks the program to checkpoint and exit. SIGTERM is sent only when it would not kill the
+   * program: a new process may not have installed its handler yet, and a migration must not kill a
+   * program that has none.
    *
-   * @param pid of its first process; 0 = not known yet
-   * @param blocks whether it has held SIGTERM back for so long that it is no passing state
-   * @return false when it is too early
+   * @param pid the main process, or 0 if not yet known
+   * @param blocks true if SIGTERM has been blocked long enough to be considered deliberate
+   * @return false if the program is not ready and the caller should retry
    */
   boolean ask(KeeperWorkload running, long pid, boolean blocks) {
     if (pid == 0) {
@@ -127,12 +135,12 @@ class Checkpointer {
     return true;
   }
 
-  /** Whether one that was asked to has ended because it has saved itself. */
+  /** Returns true if the exit that follows a save request indicates a complete checkpoint. */
   boolean hasSaved(WorkloadExit exit) {
     return !exit.signalled() && exit.value() == SAVED;
   }
 
-  /** Takes a checkpoint, if there is one to be had now, while it runs on. */
+  /** Takes a checkpoint of the running program, if one is available or due. */
   void look(KeeperWorkload running) {
     if (!taking) {
       take(-1, -1);
@@ -140,10 +148,11 @@ class Checkpointer {
   }
 
   /**
-   * Packs what it has committed; told as {@link WorkloadEvent.Checkpointed}.
+   * Archives the committed checkpoint in the background and reports {@link
+   * WorkloadEvent.Checkpointed}.
    *
-   * @param stdout how much it had written by then, -1 = all that was told
-   * @param stderr the same for standard error
+   * @param stdout bytes written to stdout at the checkpoint, or -1 for all output reported so far
+   * @param stderr the same for stderr
    */
   final void take(long stdout, long stderr) {
     taking = true;
@@ -162,7 +171,7 @@ class Checkpointer {
   }
 
   private void takeAndPack(long stdout, long stderr) throws IOException {
-    // What is packed now must not be taken for the next one's place.
+    // The next commit must not replace the detached directory while it is being archived.
     synchronized (checkpoints) {
       if (!checkpoints.takeAway()) {
         return;
@@ -175,7 +184,7 @@ class Checkpointer {
     }
   }
 
-  /** Reports a committed checkpoint that could not be packed; called by any thread. */
+  /** Reports a committed checkpoint that could not be archived. Called on any thread. */
   private void notTaken(String why) {
     tell.accept(new WorkloadEvent.CheckpointFailed(why));
   }
@@ -186,32 +195,35 @@ class Checkpointer {
   /** Announces that the next image is stored, so that it may be restored much later. */
   void willBeStored() {}
 
-  /** A checkpoint was packed while it runs on; by any thread. */
+  /** Called on any thread after a checkpoint of the running program has been archived. */
   void taken(Blob image) {}
 
-  /** What it has saved is about to be packed: the last moment to put something beside it. */
+  /**
+   * Lets a subclass add files to the checkpoint of an exited program just before it is archived.
+   */
   void complete() throws IOException {}
 
-  /** That of its images: it says who can go on from them. */
+  /** Returns the image format, which determines the nodes that can restore the image. */
   String format() {
     return DirectoryImage.FORMAT;
   }
 
-  /** For how long one that was asked to save itself has done nothing else. */
+  /** Returns how long the program has been paused by the current save request. */
   long stoodMillis() {
     return 0;
   }
 
-  /** A checkpoint was packed, or could not be; by any thread. */
+  /** Called on any thread when background archiving finishes, successfully or not. */
   void taken() {
     taking = false;
   }
 
   /**
-   * Packs it once it has saved itself and ended; by any thread.
+   * Archives the checkpoint of a program that has saved its state and exited. May be called on any
+   * thread.
    *
-   * @param streams of its client, which go along; or null
-   * @param again starts it again, where that can't be done
+   * @param streams the attached client's stream state to include in the image, or null
+   * @param again restarts the program if archiving fails
    */
   final void packSaved(int request, StreamHandoverState streams, Runnable again) {
     synchronized (checkpoints) {
@@ -226,13 +238,14 @@ class Checkpointer {
         checkpoints.add(STREAMS, Json.bytes(streams));
       }
       complete();
-      // Who commits by renaming says with it what counts; else it is the whole directory.
+      // If the program has committed by renaming, archive only the commit; otherwise the whole
+      // directory.
       commits = checkpoints.takeAway();
       Blob blob = checkpoints.pack(commits, named -> tell.accept(packing(request, named))).blob();
       Packed packed = new Packed(blob, format(), -1, -1);
       tell.accept(new WorkloadEvent.Paused(request, packed, stoodMillis()));
     } catch (IOException | RuntimeException e) {
-      // It has ended and what it saved can't be carried: here it goes on as it lies.
+      // The program has exited, so restart it on this node from the files in its directory.
       if (commits) {
         giveBack();
       }
@@ -243,7 +256,7 @@ class Checkpointer {
     }
   }
 
-  /** Who is to have it may bring it while it is made durable. */
+  /** Creates the event that lets the target fetch the image while it is still being synced. */
   private WorkloadEvent packing(int request, Blob named) {
     return new WorkloadEvent.Packing(request, new Packed(named, format(), -1, -1));
   }

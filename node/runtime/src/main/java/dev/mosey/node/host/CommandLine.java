@@ -17,22 +17,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Makes of a job's specification the command line and the environment of one of its tasks. */
+/** Builds a task's command line and environment from its job specification. */
 final class CommandLine {
-  /** Where programs are looked for when the environment does not say. */
+  /** Used when the job's environment has no PATH. */
   static final String PATH_DEFAULT = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-  /** Linux reads no more of it. */
+  /** Linux reads no more than this many bytes of a shebang line. */
   private static final int FIRST_LINE_MAX = 255;
 
   private CommandLine() {}
 
   /**
-   * The command line of a script: what its first line names, else {@code sh}, as the kernel would
-   * do it. The script is a link of its own name to what was kept at submit, so that it and its
-   * messages are called as their writer knows them.
+   * Returns the command line that runs a script with its shebang interpreter, or {@code sh}. The
+   * submitted content is linked or copied under the script's original name, so that {@code $0} and
+   * error messages show that name.
    *
-   * @param kept where its content lies, for its user to read
+   * @param kept the stored script, readable by the job's user
    */
   static List<String> ofScript(WorkloadRequest order, Path kept) throws IOException {
     boolean travels = order.spec().move() == MoveMode.LIVE;
@@ -52,14 +52,17 @@ final class CommandLine {
     return line;
   }
 
-  /** What warns only what srun starts must not end the script that waits for it. */
+  /**
+   * Returns a command prefix that makes the batch script ignore the Slurm warning signal, if that
+   * signal is meant only for the steps started by srun.
+   */
   private static List<String> deaf(SlurmSpec wish) {
     return wish == null || wish.signal() == null || Boolean.TRUE.equals(wish.batch())
         ? List.of()
         : List.of("/bin/sh", "-c", "trap '' " + wish.signal() + "; exec \"$0\" \"$@\"");
   }
 
-  /** A program and at most one argument: all that stands behind it. */
+  /** Parses the shebang line into a program and at most one argument, the rest of the line. */
   private static List<String> interpreter(Path script) throws IOException {
     String first;
     try (InputStream in = Files.newInputStream(script)) {
@@ -70,7 +73,7 @@ final class CommandLine {
     return named.isEmpty() ? List.of("/bin/sh") : List.of(named.split("\\s+", 2));
   }
 
-  /** The command; {@code {}} in it has become the entry, if there is one. */
+  /** Returns the command, with {@code {}} replaced by the task's entry if it has one. */
   static List<String> of(WorkloadRequest order) {
     List<String> command = order.spec().command();
     String entry = order.entry();
@@ -81,16 +84,15 @@ final class CommandLine {
   }
 
   /**
-   * What the user gave along, and what Mosey says.
+   * Returns the submitted environment plus the variables that Mosey sets.
    *
-   * @param account as whom it runs, or null as whoever runs the daemon
+   * @param account the account to run as, or null for the daemon's user
    */
   static Map<String, String> environment(
       WorkloadRequest order, String host, Path checkpoints, Account account) {
     Map<String, String> environment = WorkloadSpec.environmentOf(account, order.environment());
     environment.putIfAbsent("PATH", PATH_DEFAULT);
-    environment.remove(
-        ProgressPattern.VARIABLE); // it is of this job, and of none that this submits
+    environment.remove(ProgressPattern.VARIABLE); // Must not leak into nested submits.
     ProcessId id = order.id();
     environment.put("MOSEY_ID", id.toString());
     environment.put("MOSEY_JOB", id.jobId().toString());
@@ -121,7 +123,7 @@ final class CommandLine {
     }
   }
 
-  /** What only its host can say of it to a program that was written for Slurm. */
+  /** Adds the Slurm variables whose values only the host knows. */
   private static void addSlurm(
       WorkloadRequest order, String host, Map<String, String> environment) {
     ProcessId id = order.id();
@@ -133,7 +135,7 @@ final class CommandLine {
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
     environment.put("SLURMD_NODENAME", host);
-    // Programs make of it the address at which their parts find each other.
+    // Distributed programs derive their rendezvous address from the node list, so use the hostname.
     environment.put("SLURM_JOB_NODELIST", machine());
     environment.put("SLURM_NODELIST", machine());
     if (order.incarnation() > 1) {
@@ -145,7 +147,7 @@ final class CommandLine {
     String stdout = order.spec().stdoutFile();
     String stderr = order.spec().stderrFile();
     if (stdout != null && (stderr == null || stderr.equals(stdout))) {
-      environment.put(WorkloadSpec.STDERR, "/dev/stdout"); // one file: each line in its place
+      environment.put(WorkloadSpec.STDERR, "/dev/stdout"); // Keeps the lines in order.
     }
   }
 }

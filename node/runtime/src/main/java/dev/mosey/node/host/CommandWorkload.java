@@ -34,11 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Any program of the operating system.
+ * Runs a command as an OS process tree under the keeper.
  *
- * <p>{@code restart}: a pause stops it where it is; elsewhere it begins again. {@code never}: the
- * same, and it goes on there. {@code checkpoint}, {@code live}: a pause ends it, packed, and it is
- * started again from that, here or elsewhere; see {@link Checkpointer}.
+ * <p>In the migration modes {@code restart} and {@code never}, a pause stops the processes in
+ * place; with {@code restart}, another node then runs the command from the beginning. In the modes
+ * {@code checkpoint} and {@code live}, a pause checkpoints and terminates the processes, which are
+ * later restored on this or another node; see {@link Checkpointer}.
  */
 final class CommandWorkload implements Workload {
   private static final Logger LOG = LoggerFactory.getLogger(CommandWorkload.class);
@@ -47,25 +48,27 @@ final class CommandWorkload implements Workload {
   private static final int SIGCONT = 18;
   private static final int KILLED = 128 + SIGKILL;
 
-  /** Of less memory no machine runs short. */
+  /** Peak memory below this is not reported as a default for later tasks of the array. */
   private static final long LARGE_BYTES = 256 << 20;
 
   private static final long HEED_PAUSE_NANOS = 5_000_000;
 
-  /** In place of a wish to pause: a checkpoint could not be taken. */
+  /**
+   * The pause ID that means no pause; also used to report a failed checkpoint of a running task.
+   */
   private static final int NO_WISH = 0;
 
   private final WorkloadRequest order;
   private final WorkloadServices place;
   private final Consumer<WorkloadEvent> tell;
 
-  /** Null where it can't be packed. */
+  /** Null if the job's migration mode has no checkpoints. */
   private final Checkpointer saving;
 
-  /** Where it runs, when its files are brought to it; else null. */
+  /** The working directory of a job with staged files, otherwise null. */
   private final WorkDirectory work;
 
-  /** Null unless it runs in a mount of its home's files. */
+  /** Null unless the command runs in a mount of its home's files. */
   private final MountedFiles mounted;
 
   private final ControlLines control = new ControlLines();
@@ -73,62 +76,64 @@ final class CommandWorkload implements Workload {
   private KeeperWorkload running;
   private long cpuMillisBefore;
 
-  /** Of what runs; 0 = not told yet. */
+  /** The PID of the main process, or 0 until the keeper reports it. */
   private long pid;
 
-  /** The wish to pause that waits for its answer; {@link #NO_WISH} = none. */
+  /** The ID of the unanswered pause request, or {@link #NO_WISH}. */
   private int pausing;
 
-  /** It stands still for a pause: it knows of no other way. */
+  /**
+   * True while the processes are stopped for a pause, which happens only without a checkpointer.
+   */
   private boolean held;
 
-  /** It stands still for the owner of this machine. */
+  /** True while the task is suspended because the machine's owner is active. */
   private boolean rests;
 
-  /** How many freezes have not been answered yet. */
+  /** The number of freeze requests that the keeper has not confirmed yet. */
   private int freezes;
 
-  /** It was asked to save itself: an end because of that is none. */
+  /** True after a save request. An exit caused by that request does not finish the task. */
   private boolean asked;
 
   private boolean started;
 
-  /** What was spawned last has come to its program. */
+  /** True once the most recent spawn has passed any helper and reached the program. */
   private boolean runs;
 
-  /** What it says of itself by what it prints; or null. */
+  /** Null unless the job has a progress pattern. */
   private final ProgressTracker progress;
 
-  /** So many bytes to each stream since it was made. */
+  /** Bytes written during this attempt, indexed by file descriptor. */
   private final long[] written = new long[3];
 
   private boolean lapsed;
   private boolean discarded;
   private boolean isKilled;
 
-  /** Its standard input is its client's own. */
+  /** True if the program reads its client's stdin directly. */
   private boolean readsItself;
 
-  /** How it has ended, while its files are packed; null before. */
+  /** The exit status, held while the task's files are stored; null before the exit. */
   private Exit over;
 
   private boolean overByItself;
 
-  /** Through which its streams go, or null: to its home. */
+  /** Connects the streams to a client; null if output goes only to the home. */
   private Attachment attachment;
 
-  /** Its client's streams, while nothing runs that has them. */
+  /** The client's stream state between a checkpoint and the next spawn. */
   private StreamHandoverState left;
 
-  /** It waits, packed but for that, until all input that was sent to it is there. */
+  /** True while a dump waits for all pending input to reach the program's stdin pipe. */
   private boolean awaitsInput;
 
-  /** Of what goes to its client and to its home; or null. */
+  /** Null unless output goes to both a client and the home. */
   private final SharedOutputCredit readers;
 
   private final MemoryLimit memory;
 
-  /** The control group in which it runs, or null. */
+  /** The workload's cgroup directory, or null. */
   private Path group;
 
   CommandWorkload(WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
@@ -211,7 +216,10 @@ final class CommandWorkload implements Workload {
     return new AttachedProgram(body, hasTerminal, ownInput, readers);
   }
 
-  /** It begins with the files that it was given, and goes on here with what it has made of them. */
+  /**
+   * Prepares the directories and spawns the command. Input files are staged only for the first
+   * spawn, so that a program resumed on this node keeps its changes to them.
+   */
   private void layAndSpawn(Blob image, boolean begins) {
     try {
       place.files().make(order);
@@ -248,7 +256,7 @@ final class CommandWorkload implements Workload {
       if (saving != null) {
         saving.addDefaults(environment);
       }
-      // Its own may come with its image.
+      // The working directory may not exist until the image is restored.
       boolean isThere = work != null && Files.isDirectory(work.path());
       Path own = isThere ? work.path() : order.directory();
       Path directory = work == null ? order.cwd() : order.visible(own);
@@ -256,7 +264,7 @@ final class CommandWorkload implements Workload {
       if (group != null) {
         environment.put(WorkloadSpec.CGROUP, group.toString());
       }
-      // It came along, and says where its user was.
+      // The submitted PWD still names the submitter's directory.
       environment.replace("PWD", directory.toString());
       boolean hasInputFile = spec.attached() == null && spec.stdin() != null;
       Path input = hasInputFile ? place.files().lend(spec.user(), spec.stdin().sha256()) : null;
@@ -371,7 +379,7 @@ final class CommandWorkload implements Workload {
     }
   }
 
-  /** No keeper has this, and it is rare. */
+  /** Runs {@code kill} in a shell: the keeper has no frame for this rare operation. */
   @Override
   public synchronized void signalFirst(int number) {
     if (running != null && pid > 0) {
@@ -415,7 +423,7 @@ final class CommandWorkload implements Workload {
     if (running != null) {
       running.kill();
     } else if (over == null) {
-      discarded = true; // else what is being unpacked could still be started after its end was told
+      discarded = true; // Prevents a spawn in progress after the exit is reported.
       tell.accept(new WorkloadEvent.Ended(Exit.signal(SIGKILL), cpuMillisBefore, false));
     }
   }
@@ -436,7 +444,7 @@ final class CommandWorkload implements Workload {
     } else if (saving != null) {
       pausing = request;
       if (rests) {
-        running.thaw(); // it has a part in that
+        running.thaw(); // It must run to checkpoint.
       }
       if (!askToSave(request, false)) {
         place.blocking().execute(() -> askWhenItHeeds(request));
@@ -457,7 +465,7 @@ final class CommandWorkload implements Workload {
     }
   }
 
-  /** It stands still while anything wants that, and else runs. */
+  /** Freezes the processes if the task is paused or suspended, and thaws them otherwise. */
   private void stand() {
     if (running == null) {
       return;
@@ -471,10 +479,10 @@ final class CommandWorkload implements Workload {
   }
 
   /**
-   * Asks it to save itself, once that can be done.
+   * Requests a save if the program is ready for it.
    *
-   * @param blocks whether it has held the wish back for so long that it is no passing state
-   * @return false when it is too early
+   * @param blocks true if SIGTERM has been blocked long enough to be considered deliberate
+   * @return false if the caller should retry
    */
   private synchronized boolean askToSave(int request, boolean blocks) {
     if (pausing != request || running == null) {
@@ -484,7 +492,7 @@ final class CommandWorkload implements Workload {
     return asked;
   }
 
-  /** Until it is asked, has ended, or the wish is withdrawn after its grace. */
+  /** Retries until the request is sent, the program exits or the pause is cancelled. */
   private void askWhenItHeeds(int request) {
     SigtermMaskDetector block = SigtermMaskDetector.NONE;
     while (!askToSave(request, block.isForGood())) {
@@ -501,7 +509,7 @@ final class CommandWorkload implements Workload {
     return attachment;
   }
 
-  /** The wish is withdrawn: should it save and exit all the same, it is started again here. */
+  /** Cancels the pause. If the program still saves and exits, it is restarted on this node. */
   @Override
   public synchronized void unpause() {
     boolean stood = saving == null && pausing != 0;
@@ -584,7 +592,7 @@ final class CommandWorkload implements Workload {
       return;
     }
     boolean saved = asked && saving.hasSaved(exit);
-    // After its grace the wish was withdrawn, and it has gone on for reasons of its own.
+    // An exit after the pause was cancelled is the program's own, not a failed save.
     boolean unsaved = asked && pausing != 0 && !saved && exit.hasHeard(SIGTERM);
     asked = false;
     if (saved && attachment != null) {
@@ -614,7 +622,7 @@ final class CommandWorkload implements Workload {
         how = how.withReason(ExitReasons.memoryLimit(order.spec().resources().memoryMb()));
       }
       if (exit.peakRssBytes() >= LARGE_BYTES) {
-        // For those of its array that come after it.
+        // The peak becomes the default memory request for later tasks of the array.
         tell.accept(new WorkloadEvent.Usage(cpuMillisBefore, exit.peakRssBytes(), 0));
       }
       if (work == null && mounted == null) {
@@ -632,7 +640,7 @@ final class CommandWorkload implements Workload {
     }
   }
 
-  /** Its end is told when the files that it leaves behind are safe. */
+  /** Reports the exit once the task's writes and result files are stored. */
   private synchronized void leave(Exit how, boolean itself) {
     over = how;
     overByItself = itself;
@@ -653,7 +661,7 @@ final class CommandWorkload implements Workload {
             });
   }
 
-  /** A task that its host has killed has ended, whatever became of its last writes. */
+  /** Reports that writes were lost. A task killed by its host is reported as exited instead. */
   private synchronized void reportLoss(Exit how, String reason) {
     if (isKilled) {
       tell.accept(
@@ -667,7 +675,7 @@ final class CommandWorkload implements Workload {
     tell.accept(WorkloadEvent.Lost.of(reason, cpuMillisBefore));
   }
 
-  /** Continues with a program that has saved itself, once its writes are at home. */
+  /** Runs the next step for a checkpointed program once its writes have reached the home. */
   private void afterFiles(Runnable next) {
     place
         .blocking()
@@ -681,7 +689,7 @@ final class CommandWorkload implements Workload {
             });
   }
 
-  /** Told by the keeper, on its threads. */
+  /** Receives keeper events on the keeper's threads. */
   private final class Listener implements WorkloadListener {
     @Override
     public void started(KeeperWorkload body, long startedPid) {
@@ -689,7 +697,7 @@ final class CommandWorkload implements Workload {
         running = body;
         pid = startedPid;
       }
-      // What is steered says itself when its program runs.
+      // A helper reports the program's start on the control channel instead.
       if (!reportsItsStart()) {
         begun(body);
       }
@@ -766,7 +774,7 @@ final class CommandWorkload implements Workload {
     }
 
     private void notStarted(HelperStatus.NotStarted failed) {
-      discarded = true; // The helper's exit is not that of a program.
+      discarded = true; // The helper's exit is not the program's.
       boolean isFirstStart = order.image() == null && !started;
       RefusalCode code =
           failed.code() == RefusalCode.RESTORE_FAILED && isFirstStart
@@ -800,7 +808,7 @@ final class CommandWorkload implements Workload {
 
     @Override
     public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-      // What it writes may overtake the word that it runs.
+      // Output can arrive before the helper's start notification.
       begun(body);
       Attachment attached = attachment();
       int number = stream == WorkloadStream.STDERR ? 2 : 1;
@@ -865,7 +873,7 @@ final class CommandWorkload implements Workload {
     public void frozen(KeeperWorkload body) {
       int request;
       synchronized (CommandWorkload.this) {
-        // The answer to an earlier freeze, which was thawed since, proves nothing.
+        // Only the reply to the latest freeze counts, since earlier ones may have been thawed.
         if (--freezes > 0 || pausing == 0 || saving != null) {
           return;
         }

@@ -20,26 +20,31 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Finds out of which kind this machine is. */
+/**
+ * Detects this machine's CPU flags and system libraries, which determine the live images it can
+ * restore.
+ */
 final class CompatibilityProbe {
   private static final List<String> LIBRARIES =
       List.of("/lib/x86_64-linux-gnu/libc.so.6", "/lib64/libc.so.6", "/lib/ld-musl-x86_64.so.1");
 
   private static final String BANNER = "GNU C Library (";
 
-  /** {@code GNU C Library (Debian GLIBC 2.36-9+deb12u10) stable release version 2.36.} */
+  /**
+   * Matches, for example, {@code GNU C Library (Debian GLIBC 2.36-9+deb12u10) stable release
+   * version 2.36.}
+   */
   private static final Pattern GLIBC =
       Pattern.compile(
           Pattern.quote(BANNER) + "([A-Za-z]+)[^)]*\\) [a-z ]*version ([0-9]+\\.[0-9]+)");
 
   private CompatibilityProbe() {}
 
-  /** Read once, when it is first asked for. */
+  /** Defers detection until first use. */
   private static final class Here {
     private static final MachineCompatibility KIND = find();
   }
 
-  /** That of this machine. */
   static MachineCompatibility here() {
     return Here.KIND;
   }
@@ -51,16 +56,16 @@ final class CompatibilityProbe {
         byte[] library = Files.readAllBytes(file);
         return MachineCompatibility.of(flags(), nameOf(library), build(file.getParent()));
       } catch (IOException elsewhere) {
-        // Then it is another distribution's.
+        // Try the next distribution's path.
       }
     }
     return MachineCompatibility.of(flags(), "unknown", "unknown");
   }
 
   /**
-   * Differs where the C library does, or any library beside it: a program may have it in memory.
-   * Told by names, sizes and times, which packages bring along: to read them all would take a start
-   * longer than anything else.
+   * Hashes all shared libraries in the directory, since a program may have mapped any of them. Uses
+   * names, sizes and modification times, which packages preserve; reading the contents would
+   * dominate the daemon's startup time.
    */
   static String build(Path folder) throws IOException {
     SortedMap<String, String> libraries = new TreeMap<>();
@@ -72,7 +77,7 @@ final class CompatibilityProbe {
           }
           return false;
         };
-    // Whoever follows the links gets the attributes with the names: one call for each file.
+    // Files.find passes the attributes to the predicate, so each file needs only one stat call.
     try (Stream<Path> none = Files.find(folder, 1, note, FileVisitOption.FOLLOW_LINKS)) {
       none.forEach(file -> {});
       byte[] text = libraries.toString().getBytes(StandardCharsets.UTF_8);
@@ -83,7 +88,7 @@ final class CompatibilityProbe {
     }
   }
 
-  /** By whom it was made, and its version: {@code debian-glibc-2.36}. */
+  /** Returns the C library's vendor and version, such as {@code debian-glibc-2.36}. */
   static String nameOf(byte[] library) {
     String text = new String(library, StandardCharsets.ISO_8859_1);
     int begin = text.indexOf(BANNER);

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits what a helper writes to the control channel into lines. */
+/** Splits a helper's control channel output into lines. */
 final class ControlLines {
   private final ByteArrayOutputStream partial = new ByteArrayOutputStream();
 

@@ -27,22 +27,24 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * A command that knows nothing of it is packed by {@code mosd-live}, which runs it: see {@code
- * node/keeper/live}. It is steered by lines over the control channel.
+ * Checkpoints an unmodified command with CRIU. The command runs under {@code mosd-live} (see {@code
+ * node/keeper/live}), which takes one-line commands over the control channel.
  */
 final class CriuCheckpointer extends Checkpointer {
-  /** What CRIU calls the contents of memory. */
+  /** Matches CRIU's memory dump files. */
   private static final Pattern PAGES = Pattern.compile("pages-\\d+\\.img");
 
-  /** What has changed of it since an older image. */
+  /** Matches the file with the pages that have changed since the base image. */
   private static final Pattern CHANGED = Pattern.compile("changed");
 
-  /** Names an image's place in the undo log of the home: see {@code node/keeper/live/mount.c}. */
+  /**
+   * The file with an image's position in the home's undo log; see {@code node/keeper/live/mount.c}.
+   */
   private static final String MARK = "mark";
 
   private static final long LEFT_BYTES_MIN = 1 << 20;
 
-  /** Smaller ones are sent as fast as they are compared. */
+  /** Smaller images are not used as a base, because sending them is as fast as comparing them. */
   private static final long OLDER_BYTES_MIN = 8 << 20;
 
   private static final long SOON_NANOS = 10_000_000_000L;
@@ -68,33 +70,33 @@ final class CriuCheckpointer extends Checkpointer {
   private final LiveTools tools;
   private final CheckpointPace pace;
 
-  /** Goes wherever the program goes, and is called the same there. */
+  /** Migrates with the program, which sees it under the same path on every node. */
   private final Path travels;
 
-  /** The newest image that builds on no other; null while there is none. */
+  /** The most recent full (not incremental) image, or null if there is none. */
   private volatile Blob whole;
 
   private volatile long wholeAtMillis;
 
-  /** What it goes on from builds on that. */
+  /** True if the program was restored from an incremental image. */
   private boolean cameByChanges;
 
-  /** What it has saved builds on that. */
+  /** True if the saved image contains only the changes since the base image. */
   private volatile boolean builds;
 
-  /** What runs it can write what has changed since an older image. */
+  /** True if the running {@code mosd-live} can write incremental images. */
   private boolean knowsChanges;
 
   private boolean runs;
   private boolean saved;
 
-  /** Why it can't be moved on this node; or null. */
+  /** Why the program cannot be checkpointed on this node, or null. */
   private String unable;
 
-  /** The image that was asked for last has the system's libraries in it. */
+  /** True if the most recently requested image includes the system libraries. */
   private volatile boolean carries;
 
-  /** The next image may be restored after an update of the system's libraries. */
+  /** True if the next image may be restored after an update of the system libraries. */
   private boolean isStored;
 
   /** Whether the next host mounts the home's files too, so that the job can keep its locks. */
@@ -109,7 +111,8 @@ final class CriuCheckpointer extends Checkpointer {
   CriuCheckpointer(WorkloadRequest order, WorkloadServices place, Consumer<WorkloadEvent> tell) {
     super(order, place, tell);
     this.tools = place.settings().live();
-    // Whoever is attached has had the output that would come again.
+    // Attached jobs get no periodic checkpoints: a restore would repeat output that the client has
+    // already seen.
     boolean alone = order.spec().attached() == null;
     this.pace = alone ? place.settings().java().pace(order.spec()) : new CheckpointPace(0, 0);
     this.travels = travels(order);
@@ -124,7 +127,7 @@ final class CriuCheckpointer extends Checkpointer {
     }
   }
 
-  /** The directory of a command that goes where it goes. */
+  /** Returns the directory that migrates with the command. */
   static Path travels(WorkloadRequest order) {
     return order.directory().resolve("travels");
   }
@@ -196,7 +199,7 @@ final class CriuCheckpointer extends Checkpointer {
       super.lay(null);
       users().as(user(), () -> Files.createDirectories(travels.resolve("tmp")));
     } else {
-      // It comes with the image.
+      // The private directory is restored from the image.
       users().run(user(), () -> Trees.delete(travels));
       layBut(image);
     }
@@ -238,7 +241,10 @@ final class CriuCheckpointer extends Checkpointer {
     return order.spec().user();
   }
 
-  /** Its memory is read where it lies: see {@code node/keeper/live/memory.c}. */
+  /**
+   * Unpacks the image except for large memory files, which are read in place; see {@code
+   * node/keeper/live/memory.c}.
+   */
   private void layBut(Blob image) throws IOException {
     Blob older = place.blobs().older(image.sha256());
     whole = older == null ? image : older;
@@ -261,14 +267,14 @@ final class CriuCheckpointer extends Checkpointer {
     users().as(user(), () -> Files.writeString(checkpoints.path().resolve(name), lines));
   }
 
-  /** Where what runs it finds an image. */
+  /** Returns a path at which {@code mosd-live} can read the image. */
   private Path readable(Blob image) throws IOException {
     return order.visible(place.files().lend(user(), image.sha256()));
   }
 
   @Override
   boolean ask(KeeperWorkload running, long pid, boolean blocks) {
-    // While it waits for the last checkpoint to be packed it runs on.
+    // The program keeps running until the previous checkpoint has been archived.
     if (!runs || keepSinceNanos != 0 || packing) {
       return false;
     }
@@ -283,7 +289,9 @@ final class CriuCheckpointer extends Checkpointer {
     return true;
   }
 
-  /** It can do without, and takes longer then. */
+  /**
+   * Returns the argument of {@code save}, or "" for a slower full dump if the base image is gone.
+   */
   private String named(Blob older) {
     try {
       return " " + readable(older);
@@ -305,7 +313,7 @@ final class CriuCheckpointer extends Checkpointer {
     }
   }
 
-  /** Asks for a checkpoint now, unless one is under way. */
+  /** Requests a checkpoint of the running program, unless one is in progress. */
   void keep(KeeperWorkload running) {
     if (!runs || keepSinceNanos != 0 || packing) {
       return;
@@ -328,7 +336,7 @@ final class CriuCheckpointer extends Checkpointer {
     order(running, how);
   }
 
-  /** Nothing is on its way to its standard input any more. */
+  /** Notifies {@code mosd-live} that all pending input has reached the stdin pipe. */
   void hasAllInput(KeeperWorkload running) {
     order(running, "all");
   }
@@ -336,7 +344,7 @@ final class CriuCheckpointer extends Checkpointer {
   @Override
   String format() {
     String format = (carries ? kind().carried() : kind()).format();
-    // Nodes that know of no such take it for another library's, and leave it alone.
+    // Nodes without incremental images read this format as a different C library and reject it.
     return builds ? Image.building(format, wholeAtMillis) : format;
   }
 
@@ -375,16 +383,18 @@ final class CriuCheckpointer extends Checkpointer {
     }
   }
 
-  /** It runs, and can be packed from now on. */
+  /** Records that the program is running, and schedules its first checkpoint. */
   void runs() {
     runs = true;
-    // What follows would have to carry ever more that has changed since the image that it builds
-    // on.
+    // After an incremental restore, take a full image soon, or each later increment would be
+    // larger.
     long wait = cameByChanges ? Math.min(SOON_NANOS, pace.intervalNanos()) : pace.intervalNanos();
     dueNanos = System.nanoTime() + wait;
   }
 
-  /** It runs since before this daemon did: maybe by an earlier version. */
+  /**
+   * Takes over a program from the previous daemon. Its {@code mosd-live} may be an older version.
+   */
   void adopted(long pid) {
     try {
       knowsChanges = Files.isSameFile(Path.of("/proc/" + pid + "/exe"), tools.starter());
@@ -394,17 +404,20 @@ final class CriuCheckpointer extends Checkpointer {
     runs();
   }
 
-  /** It runs, and stays here. */
+  /** Records that the program runs but cannot be checkpointed. */
   void cannot(String why) {
     unable = why;
   }
 
-  /** It is packed, and ends. */
+  /** Records that the dump is complete and the program is about to exit. */
   void saved() {
     saved = true;
   }
 
-  /** It has committed a checkpoint and runs on, or could not. */
+  /**
+   * Archives a committed checkpoint of the running program and schedules the next one, with backoff
+   * after repeated failures.
+   */
   void kept(boolean committed, long stdout, long stderr) {
     long now = System.nanoTime();
     if (committed) {

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Puts off what is to be kept on the disk for a moment: a home that is there records an end within
- * milliseconds, and then nothing has to be written at all. If the daemon dies in that moment, the
- * home finds the process missing and runs it again: the promise allows that, as nothing of it runs.
+ * Delays spool writes briefly. A reachable home records an exit within milliseconds, and then
+ * nothing has to be written. If the daemon dies during the delay, the home finds the task missing
+ * and reruns it, which is safe because the earlier attempt is no longer running.
  */
 final class DeferredSpool {
   private static final long WAIT_MILLIS = 1_000;
@@ -37,7 +37,7 @@ final class DeferredSpool {
     memory.drop(id, incarnation);
   }
 
-  /** What has waited long enough; it is not told again. */
+  /** Removes and returns the guests whose delay has elapsed. */
   List<Guest> due(long nowMillis) {
     List<Guest> due = new ArrayList<>(0);
     waiting

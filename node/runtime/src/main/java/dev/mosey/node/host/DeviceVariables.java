@@ -6,20 +6,20 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a program is told of the devices that it has for itself: {@code MOSEY_FPGA=/dev/fpga0}. Of
- * GPUs the libraries of their makers read variables of their own, and show it no others.
+ * Builds the environment variables that list a task's assigned devices, such as {@code
+ * MOSEY_FPGA=/dev/fpga0}. For GPUs it also sets the vendor's variable, which hides all other GPUs.
  */
 final class DeviceVariables {
   private static final String GPU = "gpu";
 
-  /** Their names say whose they are; without that they are NVIDIA's. */
+  /** The prefix of a GPU's name identifies its vendor; a name without one means NVIDIA. */
   private static final String AMD = "rocr:";
 
   private static final String NVIDIA = "cuda:";
 
   private DeviceVariables() {}
 
-  /** By name; nothing for who has none. */
+  /** Returns the variables for the given device names, which are keyed by resource. */
   static Map<String, String> of(Map<String, List<String>> devices) {
     Map<String, String> variables = new HashMap<>();
     devices.forEach(
@@ -31,7 +31,7 @@ final class DeviceVariables {
             variables.put("ROCR_VISIBLE_DEVICES", own);
           } else if (resource.equals(GPU)) {
             variables.put("CUDA_VISIBLE_DEVICES", own);
-            // Else a number means the fastest first.
+            // By default, CUDA numbers the devices fastest first.
             variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
           }
         });

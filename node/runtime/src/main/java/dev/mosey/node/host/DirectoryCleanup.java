@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Directories that nobody needs any more. */
+/** Best-effort deletion of unused directories. */
 final class DirectoryCleanup {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryCleanup.class);
 
   private DirectoryCleanup() {}
 
-  /** Deletes one; what can't be deleted is no reason to fail. */
+  /** Deletes the directory recursively, and only logs a failure. */
   static void delete(Path directory) {
     try {
       Trees.delete(directory);

@@ -35,7 +35,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A host's memory in the node's store: the spool, and a file for the books. */
+/**
+ * Persists host state on the node's disk: finished guests in the spool, and the homes' job record
+ * IDs in a file.
+ */
 public final class DurableHostStateStore implements HostStateStore {
   private static final Logger LOG = LoggerFactory.getLogger(DurableHostStateStore.class);
   private static final int PAGE = 256;
@@ -49,15 +52,15 @@ public final class DurableHostStateStore implements HostStateStore {
   private boolean booksUnwritten;
 
   /**
-   * What is kept of a guest.
+   * The stored form of a guest.
    *
-   * @param image its image, or null
-   * @param ends of its output
-   * @param exit how it ended, or null when it left
-   * @param why one line, or null
-   * @param outputTaken whether the home has all of its output
-   * @param cutOff whether its lease lapsed while the host was awake
-   * @param cause the code for {@code why}; older versions wrote none
+   * @param image the latest image, or null
+   * @param ends the end offsets of the output streams
+   * @param exit the exit status, or null if the guest left without finishing
+   * @param why a one-line reason, or null
+   * @param outputTaken true if the home has acknowledged all output
+   * @param cutOff true if the lease expired while the host was awake
+   * @param cause the code for {@code why}; absent in records of older versions
    */
   private record Kept(
       ProcessId id,
@@ -77,10 +80,10 @@ public final class DurableHostStateStore implements HostStateStore {
       Cause cause) {}
 
   /**
-   * Reads what was remembered.
+   * Loads the stored job record IDs.
    *
-   * @param file for the books
-   * @param json maps the protocol's records
+   * @param file holds the job record IDs
+   * @param json the mapper for protocol records
    */
   public DurableHostStateStore(Spool spool, AtomicFile file, JsonMapper json) {
     this.spool = spool;
@@ -114,7 +117,7 @@ public final class DurableHostStateStore implements HostStateStore {
     writeBooks();
   }
 
-  /** On a full disk they are known until the daemon ends, and written when there is room again. */
+  /** If the disk is full, the IDs stay in memory and the write is retried later. */
   private synchronized void writeBooks() {
     try {
       file.writeText(json.writeValueAsString(List.copyOf(books.values())));
@@ -197,7 +200,7 @@ public final class DurableHostStateStore implements HostStateStore {
     run(spool.add(id.home(), id, incarnation, kind, content(guest), blob), id);
   }
 
-  /** What is written of a guest; the next version reads it. */
+  /** Serializes a guest. Later versions must be able to read this format. */
   byte[] content(Guest guest) {
     try {
       return json.writeValueAsBytes(
@@ -222,7 +225,7 @@ public final class DurableHostStateStore implements HostStateStore {
     }
   }
 
-  /** Without what only a running guest has. */
+  /** Deserializes a guest. Fields that only a running guest needs are left empty. */
   Guest guest(byte[] content) {
     Kept kept;
     try {
@@ -268,7 +271,7 @@ public final class DurableHostStateStore implements HostStateStore {
 
   @Override
   public void drop(ProcessId id, int incarnation) {
-    // Nearly always nothing was written: then nothing has to be deleted.
+    // The spool is almost always empty, which saves a write.
     if (spool.size() == 0) {
       return;
     }

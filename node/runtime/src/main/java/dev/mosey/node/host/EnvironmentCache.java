@@ -9,7 +9,10 @@ import java.io.InputStream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads the environments of jobs from their blobs and keeps the last few: arrays share one. */
+/**
+ * Reads job environments from blobs and caches the most recently used, since all tasks of an array
+ * share one.
+ */
 final class EnvironmentCache {
   private static final int KEPT_MAX = 64;
   private static final JsonMapper JSON = new JsonMapper();
@@ -30,7 +33,6 @@ final class EnvironmentCache {
     this.blobs = blobs;
   }
 
-  /** Whether it has read this blob, and keeps what it says. */
   boolean has(Blob blob) {
     synchronized (kept) {
       return kept.containsKey(blob.sha256());
@@ -38,9 +40,9 @@ final class EnvironmentCache {
   }
 
   /**
-   * The environment; empty for no blob.
+   * Returns the environment, which is empty for a null blob.
    *
-   * @throws IOException if the blob is no JSON object of strings
+   * @throws IOException if the blob is not a JSON object of strings
    */
   Map<String, String> of(Blob blob) throws IOException {
     if (blob == null) {

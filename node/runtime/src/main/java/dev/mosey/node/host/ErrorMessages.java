@@ -1,6 +1,6 @@
 package dev.mosey.node.host;
 
-/** Makes one line of what went wrong. */
+/** Formats an exception as a single line. */
 final class ErrorMessages {
   private ErrorMessages() {}
 

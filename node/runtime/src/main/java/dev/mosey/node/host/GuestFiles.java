@@ -22,17 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where guests have what is theirs while they are here, and what is lent to them.
+ * Manages the guests' directories on this node and the blobs exposed to their users.
  *
  * <pre>
- *   JOB-INCARNATION/   a guest's own: work, checkpoint, travels, images, script
- *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by name
+ *   JOB-ATTEMPT/       one guest's files: work, checkpoint, travels, images, script
+ *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by path
  *   undo-1/            in a shared cluster, the undo logs of this node's file servers
- *   images/            in a shared cluster, older images that the daemon brings
+ *   images/            in a shared cluster, base images that the daemon pre-copies
  * </pre>
  *
- * In a shared cluster all but the guests' own and what is lent belongs to root, who lets others
- * through and shows them nothing.
+ * In a shared cluster, root owns everything except guest directories and exposed blobs. Other users
+ * can traverse the parent directories but not list them.
  */
 final class GuestFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GuestFiles.class);
@@ -41,7 +41,7 @@ final class GuestFiles {
   private static final String CONTENT = "content";
   private static final String COPY = "copy";
 
-  /** After so many it is looked which of them are of no use any more. */
+  /** Stale exposed blobs are deleted each time this many have been added. */
   private static final int LENT_BETWEEN = 256;
 
   private final Users users;
@@ -59,17 +59,17 @@ final class GuestFiles {
     return users;
   }
 
-  /** A guest's own directory, which need not be there yet. */
+  /** Returns the guest's directory, which may not exist yet. */
   Path of(ProcessId id, int incarnation) {
     return root.resolve(id + "-" + incarnation);
   }
 
-  /** For older images, which no program reads there. */
+  /** Returns the directory for pre-copied base images. */
   Path images() {
     return isShared() ? root.resolve(IMAGES) : root;
   }
 
-  /** For what all programs may read. */
+  /** Returns the directory for files that all users' programs may read. */
   Path common() {
     return isShared() ? root : root.getParent();
   }
@@ -78,7 +78,10 @@ final class GuestFiles {
     return users != Users.ONE;
   }
 
-  /** Deletes what earlier sessions have left, but for the guests that run on. */
+  /**
+   * Creates the directory layout and deletes the files of earlier sessions, except the directories
+   * of adopted guests.
+   */
   void begin(Set<Path> runOn) {
     try {
       if (isShared()) {
@@ -105,7 +108,7 @@ final class GuestFiles {
     }
   }
 
-  /** In a shared cluster there is more; else all is theirs. */
+  /** Only a shared cluster has entries that do not belong to a guest. */
   private boolean isOfGuest(Path path) {
     String name = path.getFileName().toString();
     return !isShared()
@@ -126,12 +129,12 @@ final class GuestFiles {
     }
   }
 
-  /** Before anything is put there. */
+  /** Creates the guest's directory. Must be called before anything is written there. */
   void make(WorkloadRequest order) throws IOException {
     users.makeDirectory(order.spec().user(), order.directory());
   }
 
-  /** What can't be deleted is no reason to fail. */
+  /** Deletes the directory recursively, and only logs a failure. */
   void delete(Path directory) {
     try {
       users.deleteDirectory(directory);
@@ -141,23 +144,20 @@ final class GuestFiles {
   }
 
   /**
-   * An image of what lies in a user's directories, read with that user's rights.
+   * Returns an image stream that is opened and read with the user's permissions.
    *
-   * @param image begins it
+   * @param image opens the stream
    */
   InputStream packed(String user, Users.Work<InputStream> image) throws IOException {
     return users.reading(user, users.as(user, image));
   }
 
-  /**
-   * A blob under a name by which this user's programs can open it, and nobody else's. It is the
-   * same file, which they can't change.
-   */
+  /** Returns a path at which only this user's programs can open the blob, read-only. */
   Path lend(String user, String sha256) throws IOException {
     return lend(users.account(user), sha256);
   }
 
-  /** The same; null is whoever runs the daemon. */
+  /** Exposes a blob to an account; null means the daemon's user. */
   Path lend(Account account, String sha256) throws IOException {
     Path blob = blobs.path(sha256);
     if (account == null) {
@@ -174,7 +174,7 @@ final class GuestFiles {
     if (number % LENT_BETWEEN == 0) {
       takeBack();
     }
-    // Nobody else can get at it until it is complete; from then on it is only its user's.
+    // Build the directory where only root has access, and move it into place once it is complete.
     Path made = images().resolve("lent-" + number);
     Files.createDirectory(
         made, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -184,12 +184,15 @@ final class GuestFiles {
     try {
       Files.move(made, place, StandardCopyOption.ATOMIC_MOVE);
     } catch (FileSystemException lentMeanwhile) {
-      DirectoryCleanup.delete(made); // where it is, nobody can have put anything into it
+      DirectoryCleanup.delete(made); // Safe: no user could reach it.
     }
     return place.resolve(file);
   }
 
-  /** As a link; as a copy where the data directory is on another file system. */
+  /**
+   * Hard-links the blob into the directory, or copies it across file systems. Returns the file
+   * name.
+   */
   private static String put(Path blob, Path made) throws IOException {
     Path content = made.resolve(CONTENT);
     try {
@@ -204,7 +207,9 @@ final class GuestFiles {
     return content.getFileName().toString();
   }
 
-  /** Null when it is not there: its user may have taken it away, or put something else there. */
+  /**
+   * Returns the exposed file, or null if there is none. The user may have deleted or replaced it.
+   */
   private static Path lent(Path place, Path blob) throws IOException {
     Path copy = place.resolve(COPY);
     if (Files.isRegularFile(copy, LinkOption.NOFOLLOW_LINKS)) {
@@ -215,7 +220,7 @@ final class GuestFiles {
     return isThere && Files.isSameFile(content, blob) ? content : null;
   }
 
-  /** What is no blob any more is of no use to any program here. */
+  /** Deletes exposed files whose blob is no longer in the store. */
   private void takeBack() throws IOException {
     for (Path place : in(root.resolve(LENT))) {
       String name = place.getFileName().toString();

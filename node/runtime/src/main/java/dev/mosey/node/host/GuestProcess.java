@@ -28,20 +28,21 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Drives the body of one incarnation and brings its output home.
+ * The actor that drives the workload of one attempt and sends its output to the home.
  *
  * <pre>
- *   fetching --all blobs here--> running --body ended--> draining --output taken--> (stopped)
- *      |  failed: told, stopped     |  pause, resume, stop, signals, checkpoints
+ *   fetching --blobs ready--> running --exited--> draining --output acknowledged--> (stopped)
+ *      | failure: report, stop   | pause, resume, stop, signals, checkpoints
  * </pre>
  *
- * What it is told to do comes from {@code HostMachine}, and what it tells are inputs for them.
+ * Its commands come from the effects of {@code HostMachine}, and its reports become that machine's
+ * inputs.
  */
 final class GuestProcess {
-  /** What a body may have written that nobody has read yet: a pipe holds 1 MiB at most. */
+  /** The most unread output that a workload can have: two pipes of at most 1 MiB each. */
   static final int PIPES_BYTES = 2 << 20;
 
-  /** How long before its end a job of Slurm is warned when it does not say. */
+  /** The default lead time of the Slurm warning signal before the time limit. */
   private static final int WARNING_SECONDS = 60;
 
   private record FromBody(WorkloadEvent event) implements ProcessCommand.Own {}
@@ -61,14 +62,14 @@ final class GuestProcess {
   private record LookAtBody() implements ProcessCommand.Own {}
 
   /**
-   * What every process of a node shares.
+   * Dependencies shared by all guest actors of a node.
    *
-   * @param post sends output
-   * @param tell the {@code HostMachine} of this host
-   * @param clock wall clock
-   * @param settings the bounds
-   * @param memory whether the kernel kills for want of it
-   * @param room for what is written while homes are silent
+   * @param post sends output to homes
+   * @param tell delivers inputs to this host's {@code HostMachine}
+   * @param clock the wall clock
+   * @param settings the host's limits
+   * @param memory detects kills by the kernel's OOM killer
+   * @param room buffer memory for output while homes are unreachable
    */
   record Shared(
       Transport post,
@@ -97,16 +98,18 @@ final class GuestProcess {
   private String progress;
   private long wroteAtMillis;
 
-  /** It stands still for the owner of this machine, during which no time passes for it. */
+  /**
+   * True while suspended for the machine's owner. This time does not count toward the time limit.
+   */
   private boolean rests;
 
   private long restedMillis;
   private long restsSinceMillis;
 
-  /** When its body began, by the clock of time-outs; 0 = it has not. */
+  /** The workload's start time on the monotonic clock, or 0 before the start. */
   private long beganMillis;
 
-  /** Begins when its body has started. */
+  /** Disabled until the workload has started. */
   private IdleTracker idleness = new IdleTracker(0, 0);
 
   private GuestProcess(
@@ -137,7 +140,7 @@ final class GuestProcess {
     this.why = new TerminationTracker(shared.memory());
   }
 
-  /** Waits for {@link ProcessCommand.Ready} and goes on from there. */
+  /** Creates an actor that starts its workload on {@link ProcessCommand.Ready}. */
   static Behavior<ProcessCommand> create(Shared shared, StartBody start) {
     OutputEnds from = from(start);
     return Behaviors.setup(
@@ -160,9 +163,9 @@ final class GuestProcess {
   }
 
   /**
-   * Goes on with what the daemon before this one has handed over.
+   * Creates an actor for a guest handed over by the previous daemon.
    *
-   * @param adopted told once its body is known to the keeper
+   * @param adopted called once the workload is registered with the keeper
    */
   static Behavior<ProcessCommand> adopted(
       Shared shared,
@@ -202,7 +205,7 @@ final class GuestProcess {
     watch(carried.guest().startedAtMillis());
     why.asked(carried.stopped());
     pausing.adopt(carried.guest().image(), carried.guest().phase() == Guest.Phase.FROZEN);
-    // How much of its grace was over by then is not known: it has all of it again.
+    // The elapsed part of the grace period is unknown, so the period restarts.
     if (carried.guest().phase() == Guest.Phase.STOPPING) {
       stop(new ProcessCommand.Stop(start.spec().graceMillis(), carried.stopped()));
     }
@@ -218,7 +221,7 @@ final class GuestProcess {
     return Behaviors.ignore();
   }
 
-  /** Brings home what an earlier session of this node kept of a guest that is over. */
+  /** Creates an actor that sends home a finished guest's output spooled by an earlier session. */
   static Behavior<ProcessCommand> draining(Shared shared, Guest over, List<Output> output) {
     StartBody start =
         new StartBody(
@@ -271,7 +274,8 @@ final class GuestProcess {
   }
 
   /**
-   * Stopped before its body was made: for {@code HostMachine} it was a started body all the same.
+   * Reports an exit for a guest stopped before its workload existed, since {@code HostMachine}
+   * already counts it as started.
    */
   private Behavior<ProcessCommand> neverStarted(Exit exit) {
     shared.tell().accept(new HostInput.BodyEnded(id, incarnation, exit, from, now(), true));
@@ -297,7 +301,9 @@ final class GuestProcess {
     return Behaviors.stopped();
   }
 
-  /** A body knows no lease as 0. */
+  /**
+   * Returns the lease deadline in the form that {@link Workload} expects, where 0 means no lease.
+   */
   private long leaseOfBody() {
     return deadlineBootMillis == Long.MAX_VALUE ? 0 : deadlineBootMillis;
   }
@@ -394,7 +400,7 @@ final class GuestProcess {
         rssBytes = usage.rssBytes();
         measured();
         if (usage.processes() == 0) {
-          return Behaviors.same(); // it has ended, and this is what it has used
+          return Behaviors.same(); // Final usage after the exit.
         }
         int most = shared.settings().processesMax();
         if (most > 0 && usage.processes() > most) {
@@ -441,7 +447,7 @@ final class GuestProcess {
     }
   }
 
-  /** It is ended when it has run for so long; while it stands still nothing is due. */
+  /** Schedules the time limit and its warning, unless the task is suspended or has not started. */
   private void limit() {
     long most = start.spec().timeLimitMillis();
     if (most > 0 && !rests && beganMillis != 0) {
@@ -451,7 +457,7 @@ final class GuestProcess {
     }
   }
 
-  /** How long it has stood still for the owner of this machine. */
+  /** Returns the total time suspended for the machine's owner, including a current suspension. */
   private long rested() {
     return restedMillis + (rests ? millis() - restsSinceMillis : 0);
   }
@@ -498,10 +504,10 @@ final class GuestProcess {
 
   private void paused(WorkloadEvent.Paused paused) {
     if (!pausing.stands(paused)) {
-      body.resume(paused.packed()); // an old wish, withdrawn meanwhile
+      body.resume(paused.packed()); // This pause was cancelled.
       return;
     }
-    // Looked at only where the home must have all output before it is told.
+    // This timeout matters only if the home must have all output before the pause is reported.
     timers.startSingleTimer(
         new OutputWaitOver(paused.request()), shared.settings().outputResend().multipliedBy(2));
     pausing.tell(false, body);
@@ -525,7 +531,8 @@ final class GuestProcess {
   private Behavior<ProcessCommand> kill(Reason because) {
     why.killed(because);
     body.kill();
-    // Its end is told after its last output, and others may wait for it: not for its home as well.
+    // The exit is reported after the last output. Grant enough credit that it does not wait for the
+    // home.
     body.grant(PIPES_BYTES);
     return Behaviors.same();
   }
@@ -600,7 +607,6 @@ final class GuestProcess {
     }
   }
 
-  /** For time-outs: never set back. */
   private static long millis() {
     return System.nanoTime() / 1_000_000;
   }

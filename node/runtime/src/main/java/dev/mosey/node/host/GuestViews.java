@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
-/** What others see of the guests. */
+/** Builds the snapshots of a host's guests that the scheduler and the load monitor use. */
 final class GuestViews {
-  /** What a worker's machine takes before its program has any state: no image carries that. */
+  /** The baseline memory of a worker JVM, which is not part of any image. */
   private static final long WORKER_BYTES = 64L << 20;
 
   private GuestViews() {}
@@ -42,7 +42,7 @@ final class GuestViews {
         diskFull);
   }
 
-  /** Null for what waits for room or has ended: nobody weighs it. */
+  /** Returns null for queued and finished guests, which the scheduler ignores. */
   private static Phase phase(Guest.Phase phase) {
     return switch (phase) {
       case PREPARING, STARTING -> Phase.PREPARING;
@@ -71,7 +71,7 @@ final class GuestViews {
         files);
   }
 
-  /** The last one's size, else what it arrived with, else what may have to be carried at most. */
+  /** Returns the size of the latest image, else of the start image, else an upper estimate. */
   private static long imageBytes(Guest guest) {
     if (guest.image() != null) {
       return guest.image().blob().bytes();
@@ -92,7 +92,7 @@ final class GuestViews {
         arrival.id(), arrival.incarnation(), arrival.spec(), Phase.ARRIVING, 0, 0, 0, bytes);
   }
 
-  /** Names of all blobs that guests and arrivals need. */
+  /** Returns the hashes of all blobs that guests and incoming migrations need. */
   static Set<String> blobs(HostMachine guests) {
     Set<String> names = new HashSet<>();
     for (Guest guest : guests.all()) {

@@ -4,28 +4,27 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 
 /** A status line from {@code mosd-live} or {@code mosd-view} about the command being run. */
 sealed interface HelperStatus {
-  /** It runs, and can be packed. */
+  /** The program is running and can be checkpointed. */
   record Up() implements HelperStatus {}
 
-  /** It runs, and can't be packed on this node. */
+  /** The program is running but cannot be checkpointed on this node. */
   record Plain(String why) implements HelperStatus {}
 
-  /** It is packed and ends. */
+  /** The program has been dumped and is about to exit. */
   record Saved() implements HelperStatus {}
 
-  /** It was packed and runs on. */
+  /** The program has been dumped and keeps running. */
   record Kept() implements HelperStatus {}
 
-  /** It stands still, and whatever is on its way to its standard input is to come. */
+  /** The program is paused, and the helper waits for all pending input to reach its stdin. */
   record Input() implements HelperStatus {}
 
-  /** It can't be packed now, and runs on. */
+  /** The dump failed, and the program keeps running. */
   record Unable(String why) implements HelperStatus {}
 
-  /** It does not run here. */
+  /** The program could not be started or restored. */
   record NotStarted(RefusalCode code, String why) implements HelperStatus {}
 
-  /** Reads one. */
   static HelperStatus of(String line) {
     int space = line.indexOf(' ');
     String word = space < 0 ? line : line.substring(0, space);
@@ -50,7 +49,7 @@ sealed interface HelperStatus {
     };
   }
 
-  /** By the number of Linux's error. */
+  /** Maps the errno of a failed exec to a refusal. */
   private static NotStarted refused(String number) {
     return switch (number) {
       case "2", "20" -> new NotStarted(RefusalCode.NO_COMMAND, "No such file or directory");

@@ -43,11 +43,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * The shell round {@link HostMachine}: every message becomes an input, every effect is carried out
- * here or by the {@link GuestProcess} of the guest that it is about.
+ * The actor around {@link HostMachine}. It turns messages into inputs, and executes each resulting
+ * effect or forwards it to the guest's {@link GuestProcess}.
  */
 final class HostActor {
-  /** A quarter of a second: leases are looked after four times in the shortest of one second. */
+  /** Gives four lease checks within the shortest lease of one second. */
   private static final Duration TICK = Duration.ofMillis(250);
 
   private static final int TICKS_PER_USAGE = 4;
@@ -79,7 +79,7 @@ final class HostActor {
   private final Map<NodeName, Long> reportedAtMillis = new HashMap<>();
   private final Set<NodeName> reportsScheduled = new HashSet<>();
 
-  /** Offers that are answered once what they need is here; the newest of each process. */
+  /** The latest migration offer per task whose reply waits for this node's preparations. */
   private final Map<ProcessId, HostInput.OfferIn> warming = new HashMap<>();
 
   private final List<ActorRef<ProcessHost.Guests>> watchers = new ArrayList<>();
@@ -173,7 +173,9 @@ final class HostActor {
     }
   }
 
-  /** From then on the keeper tells, and ends what nobody has adopted. */
+  /**
+   * Once resumed, the keeper delivers events again and kills the workloads that were not adopted.
+   */
   private void goOnIfAllAreAdopted() {
     if (toBeAdopted == 0) {
       parts.keeper().goOn();
@@ -264,7 +266,8 @@ final class HostActor {
   }
 
   /**
-   * Answered once all that the guest needs is here and waits: it runs on at the source until then.
+   * Replies to an offer once this node has prepared everything that the guest needs. The guest
+   * keeps running at the source until then.
    */
   private void offered(NodeName source, Offer offer) {
     HostInput.OfferIn input = new HostInput.OfferIn(source, offer, bodies.unable(offer.spec()));
@@ -309,7 +312,7 @@ final class HostActor {
     handing.look();
   }
 
-  /** Another daemon has all: whatever is heard now is for that one. */
+  /** Flushes the spool and ignores all further messages, which are meant for the next daemon. */
   private Behavior<Command> handedOver() {
     for (Guest due : late.due(Long.MAX_VALUE)) {
       keep(due);
@@ -409,7 +412,7 @@ final class HostActor {
     }
   }
 
-  /** While others wait for room no slot is empty, and news can wait for more to be told with it. */
+  /** While prefetched tasks are queued, no slot is idle, so updates can be batched for longer. */
   private Duration newsPause() {
     return guests.waitsAhead()
         ? parts.settings().reportPauseBusy()
@@ -421,7 +424,6 @@ final class HostActor {
     handle(new HostInput.ReportDue(home));
   }
 
-  /** For pauses between reports: never set back. */
   private static long nowMillis() {
     return System.nanoTime() / 1_000_000;
   }
@@ -441,7 +443,7 @@ final class HostActor {
     endIfShutDown();
   }
 
-  /** A home that is there has recorded it long before; so this is the exception. */
+  /** Spools a finished guest. This is rare, since a reachable home records the exit first. */
   private void keep(Guest guest) {
     ActorRef<ProcessCommand> process = processes.get(new Key(guest.id(), guest.incarnation()));
     if (process == null) {
@@ -495,7 +497,7 @@ final class HostActor {
     endIfShutDown();
   }
 
-  /** Told once nothing runs here any more and what the homes may not know yet is on the disk. */
+  /** Confirms a shutdown once nothing is running and all unacknowledged state is on disk. */
   private void endIfShutDown() {
     if (shuttingDown == null) {
       return;

@@ -18,20 +18,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
- * Brings a host to where another daemon can take over, a step at a time:
+ * Prepares a host for takeover by a new daemon, in these steps:
  *
  * <ol>
- *   <li>nothing is in the middle of something: what moves has moved or stayed, what can't be handed
- *       over has left;
- *   <li>the keeper has told all that it had to tell, and tells nothing more;
- *   <li>clients of attached programs are sent away: they come again to the next daemon;
- *   <li>each guest's actor has taken that in, and says what the next one needs.
+ *   <li>Wait until migrations have completed or aborted, and guests that cannot be handed over have
+ *       left.
+ *   <li>Drain the keeper's events and stop it from sending more.
+ *   <li>Disconnect the clients of attached programs, which reconnect to the new daemon.
+ *   <li>Collect the state of each guest actor after it has processed the remaining events.
  * </ol>
  *
- * <p>Called by the host's actor only.
+ * <p>Called only by the host actor.
  */
 final class HostHandover {
-  /** What happens on the way. */
+  /** A message that advances the handover. */
   sealed interface Step extends ProcessHost.Internal {}
 
   private record TooLate() implements Step {}
@@ -40,7 +40,7 @@ final class HostHandover {
 
   private record GuestDone(HostHandoverState.Carried carried) implements Step {}
 
-  /** Tells one guest's actor. */
+  /** Sends a command to a guest's actor. */
   interface Tell {
     void tell(ProcessId id, int incarnation, ProcessCommand command);
   }
@@ -71,9 +71,9 @@ final class HostHandover {
   }
 
   /**
-   * Begins.
+   * Starts the handover.
    *
-   * @param closing ends what runs here for nobody's sake, as soon as nothing uses it any more
+   * @param closing stops idle helper processes; runs just before the keeper is handed over
    */
   void begin(ProcessHost.HandOver asked, Runnable closing) {
     wish = asked;
@@ -82,7 +82,7 @@ final class HostHandover {
     look();
   }
 
-  /** To be called whenever something has changed. */
+  /** Hands over the keeper if the guests are ready. Must be called after every state change. */
   void look() {
     if (wish == null || keeperAsked || !guests.isReadyToHandOver()) {
       return;
@@ -98,7 +98,7 @@ final class HostHandover {
                 : new KeeperDone(null, ErrorMessages.of(WorkloadFactory.cause(failure))));
   }
 
-  /** Whether all is handed over now, and nothing is to be done here any more. */
+  /** Processes a step, and returns true if the handover is complete. */
   boolean take(Step step) {
     switch (step) {
       case TooLate ignored -> {
@@ -135,7 +135,10 @@ final class HostHandover {
         new ProcessCommand.HandOver(guest, carried -> self.tell(new GuestDone(carried))));
   }
 
-  /** Who has ended meanwhile is not waited for: its actor brings its output home by the spool. */
+  /**
+   * Replies and returns true once all guests' states are collected. Guests that have exited
+   * meanwhile are not awaited; their output reaches the home through the spool.
+   */
   private boolean isComplete() {
     HostMachine.Carried carried = guests.carried();
     List<ProcessId> wanted = carried.guests().stream().map(Guest::id).toList();

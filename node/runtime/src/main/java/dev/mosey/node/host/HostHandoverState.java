@@ -13,14 +13,14 @@ import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.List;
 
 /**
- * What the process host of one daemon hands to that of the next: the keeper with all bodies, and
- * what of each guest was only in memory.
+ * The state that a process host passes to the next daemon: the keeper with its workloads, and each
+ * guest's in-memory state.
  *
- * @param keeper goes on with the bodies
- * @param since the oldest session whose guests may be among them
- * @param carried the guests whose bodies run on
- * @param streams of attached programs, and of those that have ended and whose client does not know
- *     all yet; a version before this one left none
+ * @param keeper the keeper, which keeps running the workloads
+ * @param since the oldest session that may have started one of the guests
+ * @param carried the guests whose workloads keep running
+ * @param streams the streams of attached programs, including exited ones whose client has not
+ *     received everything; absent in the state of older versions
  */
 public record HostHandoverState(
     KeeperHandoverState keeper,
@@ -33,15 +33,15 @@ public record HostHandoverState(
   }
 
   /**
-   * A guest whose body runs on.
+   * A guest whose workload keeps running.
    *
-   * @param guest as its host knows it
-   * @param body under the keeper
-   * @param taken how much of its output its home has
-   * @param output what its home has not taken, in order
-   * @param stopped why it was asked to end, or null; older daemons hand over only a text
-   * @param rests whether it stands still for the owner of this machine
-   * @param restedMillis for how long it has done so
+   * @param guest the host's record of the guest
+   * @param body the workload's state
+   * @param taken the output offsets that the home has acknowledged
+   * @param output the unacknowledged output, in order
+   * @param stopped why the guest was asked to terminate, or null; older daemons pass only a text
+   * @param rests true if the guest is suspended for the machine's owner
+   * @param restedMillis the total time suspended
    */
   public record Carried(
       Guest guest,
@@ -51,7 +51,7 @@ public record HostHandoverState(
       @JsonProperty("stop_reason") @JsonAlias("stopped") Reason stopped,
       boolean rests,
       long restedMillis) {
-    /** One that has run all the time. */
+    /** Creates the state of a guest that has never been suspended. */
     public Carried(Guest guest, Kept body, OutputEnds taken, List<Output> output, Reason stopped) {
       this(guest, body, taken, output, stopped, false, 0);
     }
@@ -62,18 +62,18 @@ public record HostHandoverState(
   }
 
   /**
-   * A body without its daemon.
+   * The state needed to adopt a workload.
    *
-   * @param body its number with the keeper; 0 = none runs, it is to be started from where it lies
-   * @param pid of its first process; 0 = not told
-   * @param cpuMillis used by what ran before it for the same guest
-   * @param ended how it has ended, when only its files were still to be packed; else null
-   * @param itself whether no wish of its host had a part in that, for certain
-   * @param clientAhead where its output goes to a client and to its home: how much more of it the
-   *     client has
-   * @param stdout how many bytes it has written there; a version before this one did not say
-   * @param stderr the same for standard error
-   * @param mount the id of the mount of its home's files, or null
+   * @param body the keeper's workload ID, or 0 if the program must be respawned from its directory
+   * @param pid the main process, or 0 if not yet known
+   * @param cpuMillis CPU time used by earlier spawns of the same attempt
+   * @param ended the exit status if only the result files remain to be stored, otherwise null
+   * @param itself true if the host certainly did not cause that exit
+   * @param clientAhead how many more output bytes the client has acknowledged than the home, if
+   *     both receive output
+   * @param stdout bytes written to stdout; absent in the state of older versions
+   * @param stderr the same for stderr
+   * @param mount the ID of the mount of the home's files, or null
    */
   public record Kept(
       long body,
@@ -85,7 +85,7 @@ public record HostHandoverState(
       long stdout,
       long stderr,
       String mount) {
-    /** One that runs, or is to be started. */
+    /** Creates the state of a workload that has not exited. */
     public Kept(long body, long pid, long cpuMillis) {
       this(body, pid, cpuMillis, null, false, 0, 0, 0, null);
     }

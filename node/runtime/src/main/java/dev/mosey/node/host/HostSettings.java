@@ -12,23 +12,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Bounds of running processes: section {@code mosd.processes} of {@code host-reference.conf}, where
- * each is explained.
+ * Limits for running tasks, from the section {@code mosd.processes}. Each setting is documented in
+ * {@code host-reference.conf}.
  *
- * @param nice how much lower than the daemon's the priority of bodies is
- * @param processesMax how many processes one body may be at once; 0 = as many as the machine lets
- *     it
- * @param reportPause least time between two reports to the same home
- * @param reportPauseBusy the same while others wait here for a slot
- * @param outputWindowBytes output of a process that may be on its way to its home
- * @param outputAwayBytes the same while its home is silent; no less than {@code outputWindowBytes}
- * @param outputResend after so long without an answer a chunk is sent again
- * @param checkpointPoll how often it is looked for a committed checkpoint
- * @param checkpointBounds how large a directory may be that is carried between nodes: a checkpoint,
- *     or the files that are brought to a command and back
- * @param imageInlineBytes images up to this size travel in the message itself
- * @param java how Java programs are run
- * @param live what moves a command that knows nothing of it
+ * @param nice the nice value of workloads, relative to the daemon
+ * @param processesMax the maximum number of processes per workload; 0 means no limit
+ * @param reportPause the minimum interval between reports to the same home
+ * @param reportPauseBusy the same interval while tasks are queued on this node
+ * @param outputWindowBytes the maximum unacknowledged output per task
+ * @param outputAwayBytes the same limit while the home is unreachable; at least {@code
+ *     outputWindowBytes}
+ * @param outputResend the timeout after which an unacknowledged chunk is resent
+ * @param checkpointPoll the interval between checks for a committed checkpoint
+ * @param checkpointBounds size limits for directories transferred between nodes: checkpoints, input
+ *     files and result files
+ * @param imageInlineBytes the largest image that is sent inside the message
+ * @param java the settings for Java programs
+ * @param live the tools for live migration
  */
 public record HostSettings(
     int nice,
@@ -43,22 +43,21 @@ public record HostSettings(
     int imageInlineBytes,
     Java java,
     LiveTools live) {
-  /** Longest chunk of output in one message. */
+  /** The maximum amount of output in one message. */
   public static final int OUTPUT_CHUNK_BYTES = 32 * 1024;
 
   /**
-   * How Java programs are run.
+   * Settings for Java programs.
    *
-   * @param command path of the java launcher; empty = that of this JVM
-   * @param options further options of worker JVMs
-   * @param idleWorkers pre-started worker JVMs kept once a Java program has been seen
-   * @param workersStarting pre-started worker JVMs that start at the same time
-   * @param checkpointEvery how often a checkpoint is taken at most; 0 = never
-   * @param nodeLossMean how long a node runs on average between two losses: see {@link
-   *     CheckpointPace}
-   * @param trusted SHA-256 of the jars that may run inside the daemon
-   * @param trustedDirectory directory with such jars; empty = none
-   * @param inProcessThreads threads for them
+   * @param command the path of the java launcher; empty means this JVM's launcher
+   * @param options additional options for worker JVMs
+   * @param idleWorkers how many pre-started worker JVMs to keep once a Java program has run
+   * @param workersStarting how many idle worker JVMs may start concurrently
+   * @param checkpointEvery the minimum checkpoint interval; 0 disables periodic checkpoints
+   * @param nodeLossMean the mean time between failures of a node; see {@link CheckpointPace}
+   * @param trusted SHA-256 hashes of the jars that may run inside the daemon
+   * @param trustedDirectory a directory of such jars, or null
+   * @param inProcessThreads the number of threads that run trusted jars
    */
   public record Java(
       String command,
@@ -70,12 +69,15 @@ public record HostSettings(
       Set<String> trusted,
       Path trustedDirectory,
       int inProcessThreads) {
-    /** The shortest interval of a program's checkpoints; 0 = none. */
+    /** Returns the job's minimum checkpoint interval, or 0 if periodic checkpoints are off. */
     long intervalMillis(JobSpec spec) {
       return spec.checkpointMillis() > 0 ? spec.checkpointMillis() : checkpointEvery.toMillis();
     }
 
-    /** What its interval is adapted to; 0 where its user has asked for one. */
+    /**
+     * Returns the mean time between failures used to adapt the interval, or 0 if the user chose an
+     * interval.
+     */
     long lossMillis(JobSpec spec) {
       return spec.checkpointMillis() > 0 ? 0 : nodeLossMean.toMillis();
     }
@@ -85,22 +87,22 @@ public record HostSettings(
     }
   }
 
-  /** How large a checkpoint directory may be, in bytes. */
+  /** Returns the maximum size of a checkpoint directory. */
   public long checkpointBytesMax() {
     return checkpointBounds.bytes();
   }
 
-  /** How many files a checkpoint directory may have. */
+  /** Returns the maximum number of files in a checkpoint directory. */
   public int checkpointFilesMax() {
     return checkpointBounds.files();
   }
 
-  /** The defaults as shipped. */
+  /** Returns the built-in defaults. */
   public static HostSettings defaults() {
     return from(ConfigFactory.empty());
   }
 
-  /** Reads {@code mosd.processes}; what is wrong goes to the problems of the section. */
+  /** Reads {@code mosd.processes}, and records invalid values as problems of the section. */
   public static HostSettings from(ConfigSection mosd) {
     ConfigSection host = mosd.in("processes");
     ConfigSection output = host.in("output");
@@ -125,7 +127,7 @@ public record HostSettings(
         LiveTools.with(host.in("live").text("criu"), mosd.in("users").flag("shared")));
   }
 
-  /** No more is under way to a home than may wait for one that is away. */
+  /** Returns the output window, capped at the buffer limit for an unreachable home. */
   private static int window(ConfigSection output, int away) {
     int least = 2 * OUTPUT_CHUNK_BYTES;
     int window = (int) output.bytes("window", least, 16 << 20);
@@ -155,15 +157,15 @@ public record HostSettings(
         java.whole("in-process-threads", 1, 1_024));
   }
 
-  /** A JVM that starts compiles beside what it does, and keeps two busy. */
+  /** A starting JVM keeps two cores busy, because the JIT compiler runs alongside the program. */
   private static int halfOfTheCores() {
     return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   }
 
   /**
-   * The same from any settings, filled with the defaults.
+   * Reads the settings from a configuration, with defaults for missing values.
    *
-   * @throws IllegalArgumentException with one line that names every problem
+   * @throws IllegalArgumentException with a one-line message that lists every problem
    */
   public static HostSettings from(Config config) {
     return ConfigSection.checked(config, HostSettings::from);

@@ -9,38 +9,42 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a host remembers over a restart of its daemon: whose books it obeys, and what its homes have
- * not recorded yet. Calls return at once where nothing else is said, and are safe for every thread.
+ * Stores the host state that must survive a daemon restart: the current job record ID of each home,
+ * and finished guests that their homes have not recorded yet. Thread-safe; methods do not block
+ * unless noted.
  */
 public interface HostStateStore {
-  /** The newest books of each home that were remembered. */
+  /** Returns the latest stored job record ID of each home. */
   Collection<BooksId> books();
 
   /**
-   * Remembers these books in place of older ones of their home; durable on return, or as soon as
-   * the disk has room for them.
+   * Replaces the stored job record ID of a home. The ID is durable on return or, on a full disk,
+   * once space is available.
    */
   void remember(BooksId books);
 
-  /** What waits for its home: ended, or left with an image. */
+  /**
+   * Returns the guests that have exited or left with an image, and await their home's
+   * acknowledgement.
+   */
   List<Guest> spooled();
 
-  /** Output that was kept of an incarnation, in order of stream and offset. */
+  /** Returns an attempt's spooled output, sorted by stream and offset. */
   List<Output> output(ProcessId id, int incarnation);
 
   /**
-   * Keeps a guest that is over, with the output that its home has not taken.
+   * Spools a finished guest with its unacknowledged output.
    *
-   * @param output in order; replaces what was kept of this incarnation
+   * @param output the chunks in order; they replace any output stored for this attempt
    */
   void keep(Guest guest, List<Output> output);
 
-  /** The home has recorded it. */
+  /** Deletes an attempt that its home has recorded. */
   void drop(ProcessId id, int incarnation);
 
-  /** Blobs named by what is kept. */
+  /** Returns the hashes of the blobs that spooled guests refer to. */
   Set<String> blobs();
 
-  /** Waits until all that was asked for is durable. */
+  /** Blocks until all earlier writes are durable. */
   void flush();
 }

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How much of a process changes from one of its images to the next: when it moves, so much is still
- * to be carried after it stands still. Called by one actor only, which waits for nothing.
+ * Measures how much of a task changes between consecutive images, which predicts the amount to
+ * transfer during a migration's downtime. Called by a single actor, and never blocks it.
  */
 final class ImageChangeRate {
   private static final Logger LOG = LoggerFactory.getLogger(ImageChangeRate.class);
 
-  /** 64 MiB: read twice, that takes less than packing them did. */
+  /** Samples at most 64 MiB per image, so that comparing is cheaper than checkpointing. */
   private static final int BLOCKS_MAX = 1_024;
 
   private final BlobStore blobs;
@@ -36,10 +36,10 @@ final class ImageChangeRate {
   private final Map<ProcessId, Long> changed = new ConcurrentHashMap<>();
 
   /**
-   * Nothing is known yet.
+   * Creates a tracker without measurements.
    *
-   * @param blocking compares
-   * @param news run when a figure is another than before
+   * @param blocking runs the comparisons
+   * @param news called when a measurement changes
    */
   ImageChangeRate(BlobStore blobs, Executor blocking, Runnable news) {
     this.blobs = blobs;
@@ -48,10 +48,10 @@ final class ImageChangeRate {
   }
 
   /**
-   * Compares each new image with the one before. Not those of what is about to move: nothing is to
-   * take the processor from that.
+   * Compares each new image with its predecessor. Skips migrating guests, so as not to compete with
+   * them for CPU.
    *
-   * @param guests all that are here
+   * @param guests all guests of this host
    */
   void look(Collection<Guest> guests) {
     Set<ProcessId> here = new HashSet<>();
@@ -71,9 +71,9 @@ final class ImageChangeRate {
     changed.keySet().retainAll(here);
   }
 
-  /** One at a time: nobody waits for it. */
+  /** Synchronized so that this background work runs one comparison at a time. */
   private synchronized void compare(ProcessId id, Blob newer, Blob older) {
-    // What builds on another has only what has changed.
+    // An incremental image contains only changes and cannot be compared.
     if (blobs.older(newer.sha256()) != null || blobs.older(older.sha256()) != null) {
       return;
     }
@@ -91,7 +91,9 @@ final class ImageChangeRate {
     }
   }
 
-  /** Between the last two images that were compared; more than any image has when none were. */
+  /**
+   * Returns the bytes that differed in the last comparison, or {@link Long#MAX_VALUE} if unknown.
+   */
   long bytes(ProcessId id) {
     return changed.getOrDefault(id, Long.MAX_VALUE);
   }

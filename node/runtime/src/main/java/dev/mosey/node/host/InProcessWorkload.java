@@ -20,9 +20,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A Java program of a jar that the node trusts, inside the daemon: no JVM of its own, so it starts
- * and moves in a moment. It takes its steps in turns of a few milliseconds on an executor of a few
- * threads. A step that never ends can't be ended from outside; that is part of the trust.
+ * Runs a Java program from a trusted jar inside the daemon. Without a JVM of its own, the program
+ * starts and migrates almost instantly. Its steps run in time slices of a few milliseconds on a
+ * small thread pool. A step cannot be interrupted, so the jar is also trusted to return.
  */
 final class InProcessWorkload implements Workload {
   private static final long TURN_NANOS = 5_000_000;
@@ -77,12 +77,12 @@ final class InProcessWorkload implements Workload {
     steps.execute(this::turn);
   }
 
-  /** Whether it is to take no step; it is loaded all the same, and packed. */
+  /** A suspended program takes no steps, but is still scheduled to be loaded or checkpointed. */
   private boolean stands() {
     return rests && stepper != null && pausing == 0;
   }
 
-  /** Steps for a few milliseconds; nobody else touches the program meanwhile. */
+  /** Runs steps for one time slice, with exclusive access to the program. */
   private void turn() {
     long began = System.nanoTime();
     try {
@@ -130,7 +130,7 @@ final class InProcessWorkload implements Workload {
     tell.accept(new WorkloadEvent.Started());
   }
 
-  /** Does what was asked between two steps; whether another step may be taken. */
+  /** Handles pending requests between two steps, and returns true if another step may run. */
   private boolean goesOn() {
     int pause;
     boolean checkpoint;
@@ -233,12 +233,12 @@ final class InProcessWorkload implements Workload {
 
   @Override
   public synchronized void signal(int number) {
-    // It has no handlers: a signal does to it what it does to a program without them.
+    // The program has no signal handlers: SIGTERM and SIGKILL terminate it, and others are ignored.
     if (number != SIGTERM && number != SIGKILL) {
       return;
     }
     signalled = number;
-    // Who is in a step ends when that is over, and not before: as long as it runs.
+    // If a step is running, the exit is reported only after that step returns.
     if (!scheduled || stepper == null) {
       end(new WorkloadEvent.Ended(Exit.signal(number), cpuNanos / 1_000_000, false));
     }
@@ -295,7 +295,7 @@ final class InProcessWorkload implements Workload {
     place.blocking().execute(() -> DirectoryCleanup.delete(order.directory()));
   }
 
-  /** What the program sees. */
+  /** The context passed to the program. */
   private final class Outside implements Context {
     @Override
     public void print(String text) {

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Does with a made-up image what a move does with a real one, and takes the time: keeps it here,
- * fetches it from another node, reads it; and starts a body that ends at once. Its methods block.
+ * Times the steps of a migration with a synthetic image: storing it, fetching it from another node,
+ * reading it, and starting a trivial workload. All methods block.
  */
 public final class LinkProbe {
   private static final int STARTS = 3;
@@ -32,12 +32,12 @@ public final class LinkProbe {
   private final Supplier<RandomGenerator> random;
 
   /**
-   * A probe.
+   * Creates a probe.
    *
-   * @param blobs in which images lie here
-   * @param source brings those of other nodes
-   * @param keeper starts bodies
-   * @param random makes up images, so that none is like another
+   * @param blobs the local blob store
+   * @param source fetches blobs from other nodes
+   * @param keeper starts the test workloads
+   * @param random generates image contents, so that every image is unique
    */
   public LinkProbe(
       BlobStore blobs, BlobSource source, Keeper keeper, Supplier<RandomGenerator> random) {
@@ -47,19 +47,19 @@ public final class LinkProbe {
     this.random = random;
   }
 
-  /** An image that was kept, and the seconds that this took. */
+  /** A stored test image and the time taken to store it. */
   public record Written(Blob blob, double seconds) {}
 
   /**
-   * What a target has found, in seconds.
+   * The times measured on the target node.
    *
-   * @param carrySeconds to fetch, check and keep it
-   * @param readSeconds to read it
-   * @param startSeconds to start a body
+   * @param carrySeconds to fetch, verify and store the image
+   * @param readSeconds to read the image
+   * @param startSeconds to start a workload
    */
   public record Taken(double carrySeconds, double readSeconds, double startSeconds) {}
 
-  /** Keeps an image of this size. */
+  /** Stores a random image of the given size. */
   public Written write(int bytes) {
     byte[] image = new byte[bytes];
     random.get().nextBytes(image);
@@ -68,7 +68,9 @@ public final class LinkProbe {
     return new Written(blob, since(begin));
   }
 
-  /** Takes one from another node; it is not kept any longer than that. */
+  /**
+   * Fetches a test image from another node, times the target's steps, and deletes the local copy.
+   */
   public Taken take(NodeName from, Blob blob) {
     try {
       long begin = System.nanoTime();
@@ -82,7 +84,7 @@ public final class LinkProbe {
     }
   }
 
-  /** It is needed no more. */
+  /** Deletes a test image. */
   public void forget(Blob blob) {
     blobs.delete(blob.sha256());
   }
@@ -105,7 +107,7 @@ public final class LinkProbe {
     return (System.nanoTime() - begin) / NANOS;
   }
 
-  /** Notes when a body runs. */
+  /** Records the time at which a workload starts. */
   private record Starting(CompletableFuture<Long> at) implements WorkloadListener {
     @Override
     public void started(KeeperWorkload body, long pid) {
@@ -114,12 +116,12 @@ public final class LinkProbe {
 
     @Override
     public void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
-      // it says nothing
+      // The test program prints nothing.
     }
 
     @Override
     public void exited(KeeperWorkload body, WorkloadExit exit) {
-      // that is what it is for
+      // Only the start is timed.
     }
 
     @Override
@@ -135,7 +137,7 @@ public final class LinkProbe {
 
     @Override
     public void leaseLapsed(KeeperWorkload body) {
-      // it has none
+      // The test program has no lease.
     }
   }
 }

@@ -14,17 +14,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
- * Whether any program can be moved on this machine: {@code mosd-live} finds out by moving one.
+ * The result of the test migration with which {@code mosd-live} checks whether live migration works
+ * on this machine.
  *
- * @param why it can't; null where it can
- * @param cure what an administrator types then; null where nothing is known
- * @param criu version of CRIU, where it can; else null
- * @param xsaveBytes the size of the CPU's register save area, where it can; else 0
+ * @param why why live migration is unavailable, or null if it works
+ * @param cure a command with which an administrator can fix the problem, or null if none is known
+ * @param criu the CRIU version, or null if the test failed
+ * @param xsaveBytes the size of the CPU's register save area, or 0 if the test failed
  */
 public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
   private static final int PATIENCE_SECONDS = 30;
 
-  /** Whom every Linux has for what is to have no rights. */
+  /** The unprivileged account that exists on every Linux system. */
   private static final Account NOBODY =
       new Account("nobody", 65_534, 65_534, List.of(), Path.of("/"), "");
 
@@ -34,17 +35,17 @@ public record LiveProbe(String why, String cure, String criu, int xsaveBytes) {
     this(why, cure, null, 0);
   }
 
-  /** Of which kind this machine is. */
+  /** Returns the properties that determine which images this machine can restore. */
   public MachineCompatibility kind() {
     return CompatibilityProbe.here().withCriu(criu).withXsaveBytes(xsaveBytes);
   }
 
-  /** Whether it can. */
+  /** Returns true if live migration works on this machine. */
   public boolean isAble() {
     return why == null;
   }
 
-  /** Tries it, once. */
+  /** Runs the test on first use and caches the result. */
   public static LiveProbe of(LiveTools tools) {
     return KNOWN.computeIfAbsent(tools, LiveProbe::tried);
   }

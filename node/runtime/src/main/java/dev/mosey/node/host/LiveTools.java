@@ -9,15 +9,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The programs by which a command is moved that knows nothing of it.
+ * The executables used for live migration of unmodified commands.
  *
- * @param starter {@code mosd-live}
- * @param guard the root of what is packed
- * @param criu CRIU, by name or path
- * @param forUsers whether programs run as their users, who may not be able to do all that root can
+ * @param starter the path of {@code mosd-live}
+ * @param guard the path of {@code mosd-guard}, the root of the dumped process tree
+ * @param criu the name or path of CRIU
+ * @param forUsers true if programs run as their submitters, who may lack some of root's privileges
  */
 public record LiveTools(Path starter, Path guard, String criu, boolean forUsers) {
-  /** Those of this installation. */
+  /** Locates the tools of this installation. */
   static LiveTools with(String criu, boolean forUsers) {
     Path programs = Keepers.programs();
     Path own = programs.resolve("criu").resolve("criu");
@@ -39,12 +39,15 @@ public record LiveTools(Path starter, Path guard, String criu, boolean forUsers)
         .orElse(name);
   }
 
-  /** Whether nobody is to be moved so here. */
+  /** Returns true if the settings disable live migration. */
   boolean isOff() {
     return criu.equals("off");
   }
 
-  /** The first words of a command line: what follows is the directory of images. */
+  /**
+   * Returns the start of a {@code mosd-live} command line, to which the caller appends further
+   * options and the image directory.
+   */
   List<String> command(UnaryOperator<Path> visible) {
     String criuPath = criu.startsWith("/") ? visible.apply(Path.of(criu)).toString() : criu;
     return List.of(

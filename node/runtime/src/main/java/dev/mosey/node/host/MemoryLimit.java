@@ -6,12 +6,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/**
- * Says when a command uses more memory than was asked for it: what it takes beyond that belongs to
- * others.
- */
+/** Reports a command that uses more memory than its job requested. */
 final class MemoryLimit {
-  /** To look closely takes long, and stops whoever asks for memory meanwhile. */
+  /** An exact measurement is slow and blocks the workload's allocations, so it is rate-limited. */
   private static final long PAUSE_NANOS = 5_000_000_000L;
 
   private static final double MIB = 1 << 20;
@@ -23,9 +20,9 @@ final class MemoryLimit {
   private long lookedNanos = System.nanoTime() - PAUSE_NANOS;
 
   /**
-   * A limit.
+   * Creates a limit.
    *
-   * @param mostMb what was asked for; 0 = nothing was
+   * @param mostMb the requested memory; 0 means no limit
    */
   MemoryLimit(double mostMb, Executor blocking, Consumer<WorkloadEvent> tell) {
     this.mostMb = mostMb;
@@ -34,10 +31,10 @@ final class MemoryLimit {
   }
 
   /**
-   * Looks closely if it could be above.
+   * Starts an exact measurement if the RSS suggests that the limit is exceeded.
    *
-   * @param rssBytes the sum for its processes, with what they share in each
-   * @param pid of the first of them
+   * @param rssBytes the summed RSS, which counts shared pages once per process
+   * @param pid supplies the PID of the main process
    */
   synchronized void look(long rssBytes, LongSupplier pid) {
     boolean rests = looks || System.nanoTime() - lookedNanos < PAUSE_NANOS;

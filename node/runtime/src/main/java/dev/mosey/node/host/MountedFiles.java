@@ -24,9 +24,9 @@ final class MountedFiles {
   private static final int OWN_FAILURE = 125;
 
   /**
-   * The mount that a command is to run in.
+   * The mount in which a command runs.
    *
-   * @param beside for {@code mosq exec}: the task as part of which it runs; otherwise null
+   * @param beside for {@code mosq exec}, the task that the command joins; otherwise null
    */
   record Order(HostMount mount, TaskMount beside) {}
 
@@ -63,7 +63,7 @@ final class MountedFiles {
     return task.usage().blockedMillis() >= BLOCKED_MILLIS;
   }
 
-  /** Completes when the writes of the exited processes are at home. Never fails. */
+  /** Completes when the writes of the exited processes have reached the home. Never fails. */
   CompletableFuture<TaskMount.Result> finish() {
     return isOwn
         ? task.finish()

@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether the kernel has just killed something because memory had run out: it tells nobody whom,
- * only counts. To be looked at now and then, so that it is known when the count has grown.
+ * Detects recent kills by the kernel's OOM killer. The kernel exposes only a counter, not the
+ * victim, so the counter must be polled to know when it increased.
  */
 final class OomKillDetector {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A large process takes its time to be gone, most of all where there is no memory. */
+  /** A large process can take seconds to exit, especially under memory pressure. */
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String COUNTER = "oom_kill ";
@@ -23,9 +23,9 @@ final class OomKillDetector {
   private long grewNanos;
 
   /**
-   * Begins with what was killed by now.
+   * Reads the current count as the baseline.
    *
-   * @param counters {@code /proc/vmstat}
+   * @param counters the path of {@code /proc/vmstat}
    */
   OomKillDetector(Path counters) {
     this.counters = counters;
@@ -34,14 +34,13 @@ final class OomKillDetector {
     this.grewNanos = lookedNanos - RECENT_NANOS;
   }
 
-  /** Looks, unless it has just done so. */
+  /** Reads the counter, at most once per second. */
   synchronized void look() {
     if (System.nanoTime() - lookedNanos >= PAUSE_NANOS) {
       lookNow();
     }
   }
 
-  /** Whether it has killed within the last seconds. */
   synchronized boolean hasKilled() {
     lookNow();
     return lookedNanos - grewNanos < RECENT_NANOS;
@@ -56,7 +55,7 @@ final class OomKillDetector {
     kills = now;
   }
 
-  /** 0 where the kernel does not say. */
+  /** Returns 0 if the counter is unavailable. */
   private long read() {
     try {
       for (String line : Files.readAllLines(counters)) {

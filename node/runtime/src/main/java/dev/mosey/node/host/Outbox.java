@@ -11,11 +11,11 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The output of one incarnation on its way to its home: cut into chunks, sent within a window, kept
- * until the home has it on its disk, sent again when no answer comes. Offsets count from the
- * beginning of the process. Pure: the time is an argument; not for several threads.
+ * Buffers one attempt's output for its home. Output is split into chunks, sent within a window,
+ * resent after a timeout, and retained until the home has synced it. Offsets count from the start
+ * of the task, across attempts. The caller supplies the time. Not thread-safe.
  *
- * <p>Short writes that follow each other while a chunk is under way go together in the next.
+ * <p>Small writes are coalesced while a chunk is in flight.
  */
 final class Outbox {
   private final ProcessId id;
@@ -44,13 +44,18 @@ final class Outbox {
     long sent;
     long end;
 
-    /** How far the home has said that it took; beyond all = it takes no more. */
+    /** True once the home accepts no more output on this stream. */
     boolean closed;
 
-    /** When something was last sent for the first time, or taken. */
+    /**
+     * The start of the resend timeout: the last acknowledgement, resend, or send into an empty
+     * window.
+     */
     long movedAtMillis;
 
-    /** The answer is overdue: only the first chunk is repeated until one comes. */
+    /**
+     * True while an acknowledgement is overdue. Only the first chunk is resent until one arrives.
+     */
     boolean probing;
 
     Stream(long from) {
@@ -61,10 +66,10 @@ final class Outbox {
   }
 
   /**
-   * Takes what the process has written.
+   * Appends output of the task.
    *
-   * @param stream 1 or 2
-   * @return how many of these bytes are of no use any more, because the home takes none
+   * @param stream 1 for stdout, 2 for stderr
+   * @return the number of bytes discarded because the home has closed the stream
    */
   int add(int stream, byte[] bytes) {
     Stream to = streams[stream - 1];
@@ -94,10 +99,10 @@ final class Outbox {
   }
 
   /**
-   * The home has synced a stream up to there.
+   * Records that the home has synced a stream up to the given offset.
    *
-   * @param closed whether it takes no more
-   * @return how many bytes were freed
+   * @param closed true if the home accepts no more output
+   * @return the number of bytes freed
    */
   int taken(int stream, long upTo, boolean closed, long nowMillis) {
     Stream of = streams[stream - 1];
@@ -118,14 +123,14 @@ final class Outbox {
       of.kept.addFirst(
           new Chunk(reach, Arrays.copyOfRange(first.bytes(), from, first.bytes().length)));
     }
-    // What was sent after the chunk that had to be repeated is likely lost as well.
+    // The chunks sent after a lost chunk were probably lost too.
     of.sent = of.probing ? reach : Math.max(of.sent, reach);
     of.probing = false;
     of.movedAtMillis = nowMillis;
     return (int) (reach - before);
   }
 
-  /** What is to be sent now; to be asked after every change and when {@link #dueMillis} is over. */
+  /** Returns the messages to send now. Call after every change and at {@link #dueMillis}. */
   List<Output> toSend(long nowMillis) {
     List<Output> messages = new ArrayList<>(0);
     for (int number = 1; number <= streams.length; number++) {
@@ -167,7 +172,7 @@ final class Outbox {
     return new Output(id, incarnation, stream, chunk.offset(), chunk.bytes());
   }
 
-  /** All that the home has not taken, in order of stream and offset. */
+  /** Returns all unacknowledged output, sorted by stream and offset. */
   List<Output> kept() {
     List<Output> messages = new ArrayList<>();
     for (int number = 1; number <= streams.length; number++) {
@@ -178,12 +183,11 @@ final class Outbox {
     return messages;
   }
 
-  /** How much the home has taken, from the beginning of the process. */
   OutputEnds taken() {
     return new OutputEnds(streams[0].taken, streams[1].taken);
   }
 
-  /** Where each stream of {@link #kept} output begins. */
+  /** Returns the first offset of each stream in a result of {@link #kept}. */
   static OutputEnds start(List<Output> kept) {
     long[] first = {0, 0};
     for (int at = kept.size() - 1; at >= 0; at--) {
@@ -192,7 +196,10 @@ final class Outbox {
     return new OutputEnds(first[0], first[1]);
   }
 
-  /** When an answer is overdue, on the clock of the arguments; {@link Long#MAX_VALUE} = never. */
+  /**
+   * Returns the time of the next resend on the caller's clock, or {@link Long#MAX_VALUE} if nothing
+   * is in flight.
+   */
   long dueMillis() {
     long due = Long.MAX_VALUE;
     for (Stream stream : streams) {
@@ -203,32 +210,29 @@ final class Outbox {
     return due;
   }
 
-  /** Whether an answer is overdue, and none has come since. */
   boolean isUnanswered() {
     return streams[0].probing || streams[1].probing;
   }
 
-  /** How much the home has not taken. */
   int bytes() {
     return (int) (streams[0].end - streams[0].taken + streams[1].end - streams[1].taken);
   }
 
-  /** Whether the home has all that was written. */
+  /** Returns true if the home has acknowledged all output. */
   boolean empty() {
     return takenUpTo(ends());
   }
 
-  /** Whether the home has both streams up to there. */
   boolean takenUpTo(OutputEnds ends) {
     return streams[0].taken >= ends.stdout() && streams[1].taken >= ends.stderr();
   }
 
-  /** Whether so much was written. */
+  /** Returns true if both streams have been written up to the given offsets. */
   boolean reached(OutputEnds ends) {
     return streams[0].end >= ends.stdout() && streams[1].end >= ends.stderr();
   }
 
-  /** How much was written, from the beginning of the process. */
+  /** Returns the number of bytes written to each stream since the start of the task. */
   OutputEnds ends() {
     return new OutputEnds(streams[0].end, streams[1].end);
   }

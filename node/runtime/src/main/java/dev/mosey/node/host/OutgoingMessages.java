@@ -12,7 +12,10 @@ import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a host's messages get on their way out, that {@code HostMachine} know nothing of. */
+/**
+ * Completes a host's outgoing messages with runtime information that {@code HostMachine} does not
+ * have.
+ */
 final class OutgoingMessages {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingMessages.class);
 
@@ -20,9 +23,9 @@ final class OutgoingMessages {
   private final BiPredicate<ProcessId, Integer> speaks;
 
   /**
-   * Changes nothing yet.
+   * Creates an instance for one host.
    *
-   * @param speaks whether there is still output of this incarnation on its way home
+   * @param speaks tests whether an attempt still has output to deliver to its home
    */
   OutgoingMessages(ProcessHost.Parts parts, BiPredicate<ProcessId, Integer> speaks) {
     this.parts = parts;
@@ -39,7 +42,7 @@ final class OutgoingMessages {
     return message instanceof Offer offer && offer.base() != null ? withWholeBase(offer) : message;
   }
 
-  /** What builds on an older image is none to build on. */
+  /** An incremental image cannot serve as a base, so this offers its own base image instead. */
   private Offer withWholeBase(Offer offer) {
     Blob older = parts.blobs().older(offer.base().sha256());
     return older == null
@@ -55,8 +58,9 @@ final class OutgoingMessages {
   }
 
   /**
-   * Who left with an image goes on elsewhere behind the output that it had made by then. So as long
-   * as that is still on its way it counts as running; it stands still in any case.
+   * Reports a guest that left with an image as running until its output has reached the home. The
+   * next attempt appends to that output and would otherwise leave a gap. The guest does not
+   * actually run meanwhile.
    */
   private Report withoutGaps(Report report) {
     if (report.guests().stream().noneMatch(this::leavesAGap)) {
@@ -75,7 +79,7 @@ final class OutgoingMessages {
         && speaks.test(guest.id(), guest.incarnation());
   }
 
-  /** A small image travels in the message itself. */
+  /** Embeds a small image in the message. */
   private WireMessage withInline(TakeImage take) {
     if (take.inline() != null) {
       return take;

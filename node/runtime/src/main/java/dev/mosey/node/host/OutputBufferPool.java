@@ -1,8 +1,8 @@
 package dev.mosey.node.host;
 
 /**
- * Memory for what the processes of a node write beyond their windows while their homes are silent.
- * Safe for several threads.
+ * The node-wide memory budget for output that tasks write beyond their windows while their homes
+ * are unreachable. Thread-safe.
  */
 final class OutputBufferPool {
   private static final int SHARE_OF_HEAP = 16;
@@ -13,19 +13,22 @@ final class OutputBufferPool {
     left = bytes;
   }
 
-  /** So much that it can also be handed to the next daemon, which takes several times as much. */
+  /**
+   * Uses a small share of the heap, because handing the output to a new daemon needs several times
+   * its size.
+   */
   static OutputBufferPool ofHeap() {
     return new OutputBufferPool(Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP);
   }
 
-  /** Takes as much of it as there is; how much that was. */
+  /** Reserves up to the requested number of bytes, and returns the number reserved. */
   synchronized int take(int wanted) {
     int given = Math.clamp(left, 0, wanted);
     left -= given;
     return given;
   }
 
-  /** Goes on with what was taken in an earlier daemon. */
+  /** Accounts for bytes reserved under the previous daemon, even if they exceed the budget. */
   synchronized void taken(int bytes) {
     left -= bytes;
   }

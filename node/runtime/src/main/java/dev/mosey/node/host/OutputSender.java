@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Sends the output of a process to its home, and says how far the process may write ahead: a
- * window, and further while its home is silent. Called by one {@link GuestProcess} only.
+ * Sends a task's output to its home and computes the task's output credit: one window, plus pooled
+ * buffer space while the home is unreachable. Called only by its {@link GuestProcess}.
  */
 final class OutputSender {
   private final GuestProcess.Shared shared;
@@ -21,13 +21,13 @@ final class OutputSender {
   private final int awayBytes;
   private boolean scheduled;
 
-  /** How much beyond its window the process was let write, and has not been paid back. */
+  /** Credit beyond the window that was borrowed from the buffer pool and not yet returned. */
   private int lent;
 
   /**
-   * Nothing is sent yet.
+   * Creates a sender.
    *
-   * @param due told when {@link #sendAgain} is to be called
+   * @param due the timer message on which the actor must call {@link #sendAgain}
    */
   OutputSender(
       GuestProcess.Shared shared,
@@ -42,19 +42,22 @@ final class OutputSender {
     this.timers = timers;
     this.due = due;
     this.windowBytes = shared.settings().outputWindowBytes();
-    // What goes to a client as well has a window of its own.
+    // An attached task gets no extra credit, because its client has a window of its own.
     boolean attached = spec != null && spec.attached() != null;
     this.awayBytes = attached ? windowBytes : shared.settings().outputAwayBytes();
   }
 
-  /** Goes on with a process that an earlier daemon has let write ahead. */
+  /**
+   * Resumes sending after a handover, and accounts for extra credit that the previous daemon
+   * granted.
+   */
   void adopt() {
     lent = Math.max(0, outbox.bytes() - windowBytes);
     shared.room().taken(lent);
     send();
   }
 
-  /** Sends what may be under way. */
+  /** Sends the chunks that fit into the window, and schedules the resend timer. */
   void send() {
     for (Output message : outbox.toSend(millis())) {
       shared.post().send(home, message);
@@ -67,13 +70,13 @@ final class OutputSender {
     timers.startSingleTimer(due, Duration.ofMillis(Math.max(at - millis(), 1)));
   }
 
-  /** The same once no timer runs any more. */
+  /** Like {@link #send}, for use after the timer has fired or been cancelled. */
   void sendAgain() {
     scheduled = false;
     send();
   }
 
-  /** How much more the process may write because its home is silent: it has used up all it had. */
+  /** Returns extra credit in bytes if the home is not responding and the task has none left. */
   int more() {
     if (!outbox.isUnanswered() || outbox.bytes() < windowBytes + lent) {
       return 0;
@@ -83,7 +86,7 @@ final class OutputSender {
     return more;
   }
 
-  /** The home has taken some; how much more the process may write for that. */
+  /** Processes an acknowledgement, and returns the credit to grant to the task. */
   int taken(OutputTaken taken) {
     boolean refused = taken.refused() != null;
     int freed = outbox.taken(taken.stream(), taken.upTo(), refused, millis());
@@ -92,7 +95,7 @@ final class OutputSender {
     return more;
   }
 
-  /** What the home has not taken is of no use any more. */
+  /** Returns the borrowed buffer space when the remaining output is discarded. */
   void forget() {
     payBack(lent);
   }
@@ -104,7 +107,6 @@ final class OutputSender {
     return back;
   }
 
-  /** For time-outs: never set back. */
   private static long millis() {
     return System.nanoTime() / 1_000_000;
   }

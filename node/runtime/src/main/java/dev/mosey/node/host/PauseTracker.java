@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A body on its way to a safe point: which wish counts, whether it stands still, and when that may
- * be told. Called by one {@link GuestProcess} only.
+ * Tracks a workload's progress to a safe point: the current pause request, whether the workload has
+ * paused, and when that can be reported. Called only by its {@link GuestProcess}.
  */
 final class PauseTracker {
   private static final Logger LOG = LoggerFactory.getLogger(PauseTracker.class);
@@ -21,30 +21,30 @@ final class PauseTracker {
   private final Outbox outbox;
   private int requests;
 
-  /** The wish under way; 0 = none. */
+  /** The ID of the current pause request, or 0 if there is none. */
   private int wish;
 
-  /** The body stands still for the wish, and this is told once its output allows. */
+  /** The checkpoint of the current pause, or null if there is none. */
   private Packed packed;
 
-  /** What was packed for the wish, once somebody was told of it. */
+  /** The image of the current pause, set when it is first reported. */
   private Image image;
 
-  /** Before that was told. */
+  /** How long the workload had already been paused when it reported the pause. */
   private long stoodMillis;
 
   private boolean outputFirst;
   private boolean standing;
   private boolean told;
 
-  /** The time that the newest image bears. */
+  /** The timestamp of the latest image. */
   private long packedAtMillis;
 
   /**
-   * Nothing is wished.
+   * Creates a tracker with no pause in progress.
    *
-   * @param from how much output there was before this incarnation
-   * @param outbox has what came since
+   * @param from the output offsets at which this attempt started
+   * @param outbox holds this attempt's output
    */
   PauseTracker(GuestProcess.Shared shared, StartBody start, OutputEnds from, Outbox outbox) {
     this.shared = shared;
@@ -54,10 +54,11 @@ final class PauseTracker {
   }
 
   /**
-   * A new wish.
+   * Starts a new pause request.
    *
-   * @param forMove whether another host goes on at once, so that its home must have all output
-   * @return its number
+   * @param forMove true if another host resumes the task immediately, so the home must first have
+   *     all output
+   * @return the request's ID
    */
   int begin(boolean forMove) {
     wish = ++requests;
@@ -70,10 +71,10 @@ final class PauseTracker {
   }
 
   /**
-   * Goes on as the daemon before this one has left it.
+   * Restores the state handed over by the previous daemon.
    *
-   * @param last image that was packed, or null
-   * @param stands whether it was let stand still, where it is
+   * @param last the latest image, or null
+   * @param stands true if the workload is frozen in place
    */
   void adopt(Image last, boolean stands) {
     if (last != null) {
@@ -87,12 +88,12 @@ final class PauseTracker {
     told = true;
   }
 
-  /** Whether it is asked to stand still, or does. */
+  /** Returns true if the workload is pausing or paused. */
   boolean isWished() {
     return wish != 0;
   }
 
-  /** Its grace is over: whoever has not come to a safe point by now runs on. */
+  /** Cancels the pause if the workload has not reached a safe point within its grace period. */
   void over(int request, Workload body) {
     if (request == wish && !standing) {
       body.unpause();
@@ -103,7 +104,6 @@ final class PauseTracker {
     }
   }
 
-  /** The body can't, now. */
   void failed(WorkloadEvent.NotPaused failed) {
     reportFailure(failed.why());
     if (failed.request() == wish) {
@@ -118,13 +118,15 @@ final class PauseTracker {
     }
   }
 
-  /** There is no wish any more, and the guest is told why. */
+  /** Abandons the current request and reports the reason to the host. */
   void giveUp(String why) {
     wish = 0;
     shared.tell().accept(new HostInput.BodyPauseFailed(start.id(), start.incarnation(), why));
   }
 
-  /** Packed for a move: the target may take the image before it is durable here. */
+  /**
+   * Announces a migration image early, so that the target can fetch it before it is durable here.
+   */
   void packing(WorkloadEvent.Packing packing) {
     if (packing.request() != wish || !outputFirst) {
       return;
@@ -133,7 +135,7 @@ final class PauseTracker {
     shared.tell().accept(new HostInput.BodyPacked(start.id(), start.incarnation(), image));
   }
 
-  /** The body stands still; false when it does so for a wish that counts no more. */
+  /** Records that the workload has paused. Returns false if the request is no longer current. */
   boolean stands(WorkloadEvent.Paused paused) {
     if (paused.request() != wish) {
       return false;
@@ -144,7 +146,7 @@ final class PauseTracker {
     return true;
   }
 
-  /** The home has had its time to take the output. */
+  /** Stops waiting for the home to acknowledge the output. */
   void outputWaitOver(int request, Workload body) {
     if (request == wish) {
       tell(true, body);
@@ -152,11 +154,10 @@ final class PauseTracker {
   }
 
   /**
-   * Tells that it stands still, once all output before the safe point has come out of its pipe. For
-   * a move that output must be at home as well: the next incarnation's follows it, and that of this
-   * one is then refused. Who leaves, for instance because its lease is about to end and its home is
-   * away, does not wait for it: {@link OutgoingMessages} tells of the leaving when the home has it
-   * all.
+   * Reports the pause once all output before the safe point has been read from the pipes. For a
+   * migration the home must also have that output, because it rejects this attempt's output once
+   * the next attempt starts. A guest that leaves for another reason, such as an expiring lease,
+   * does not wait: {@link OutgoingMessages} delays the report of its departure instead.
    */
   void tell(boolean waitedLongEnough, Workload body) {
     if (!standing || told || wish == 0) {
@@ -185,7 +186,7 @@ final class PauseTracker {
         .accept(new HostInput.BodyPaused(start.id(), start.incarnation(), image, ends, since));
   }
 
-  /** It goes on, or runs on. */
+  /** Resumes a paused workload, or cancels a pending pause. */
   void end(Workload body) {
     wish = 0;
     if (standing) {
@@ -197,15 +198,15 @@ final class PauseTracker {
     packed = null;
   }
 
-  /** It has packed itself and runs on. */
+  /** Reports a checkpoint of a workload that keeps running. */
   void saved(WorkloadEvent.Checkpointed checkpoint) {
     Image saved = image(checkpoint.packed());
     shared.tell().accept(new HostInput.BodyCheckpointed(start.id(), start.incarnation(), saved));
   }
 
   /**
-   * What was packed, as the protocol names it. Its home takes the later one for the newer, also
-   * when the wall clock was set back between the two.
+   * Converts a checkpoint to a protocol image. Timestamps increase strictly even if the wall clock
+   * is set back, because the home orders images by them.
    */
   Image image(Packed of) {
     OutputEnds ends = ends(of);

@@ -9,19 +9,22 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** What a {@link GuestProcess} is told. */
+/** The messages that a {@link GuestProcess} accepts. */
 sealed interface ProcessCommand {
-  /** What only it tells itself. */
+  /** A message that the actor sends to itself. */
   non-sealed interface Own extends ProcessCommand {}
 
-  /** The blobs that it needs are here, and its body is made; or {@code failed} says why not. */
+  /**
+   * Supplies the workload's factory once all blobs are local, or the failure that prevents a start.
+   */
   record Ready(Function<Consumer<WorkloadEvent>, Workload> body, WorkloadEvent.Refused failed)
       implements ProcessCommand {}
 
   /**
-   * Bring it to a safe point.
+   * Brings the workload to a safe point.
    *
-   * @param forMove whether another host goes on at once, so that its home must have all output
+   * @param forMove true if another host resumes the task immediately, so the home must first have
+   *     all output
    */
   record Pause(boolean forMove, NodeName target) implements ProcessCommand {
     /** Creates a pause without a known target. */
@@ -30,36 +33,36 @@ sealed interface ProcessCommand {
     }
   }
 
-  /** Stand still where it is for the owner of this machine, or no longer. */
+  /** Suspends the workload for the machine's owner, or lifts the suspension. */
   record Rest(boolean rests) implements ProcessCommand {}
 
-  /** Go on after a safe point. */
+  /** Resumes the workload after a pause. */
   record Resume() implements ProcessCommand {}
 
-  /** SIGTERM, and SIGKILL after the grace. */
+  /** Sends SIGTERM, and SIGKILL after the grace period. */
   record Stop(long graceMillis, Reason why) implements ProcessCommand {}
 
-  /** End it at once; what it said goes home all the same, if that still takes it. */
+  /** Kills the workload immediately. Its output is still delivered if the home accepts it. */
   record Kill(Reason why) implements ProcessCommand {}
 
-  /** How long it may run, on the boot clock; {@link Long#MAX_VALUE} = unbounded. */
+  /** Sets the lease deadline on the boot clock; {@link Long#MAX_VALUE} means no lease. */
   record SetLease(long deadlineBootMillis) implements ProcessCommand {}
 
-  /** Deliver a signal. */
+  /** Delivers a signal to the workload. */
   record Signal(int number) implements ProcessCommand {}
 
-  /** Take a checkpoint and run on. */
+  /** Takes a checkpoint and leaves the workload running. */
   record Checkpoint() implements ProcessCommand {}
 
-  /** The home has taken output. */
+  /** The home has acknowledged output. */
   record Taken(OutputTaken taken) implements ProcessCommand {}
 
-  /** The home has recorded its end: nothing of it is of use any more. */
+  /** Discards the remaining output, because the home has recorded the exit. */
   record Forget() implements ProcessCommand {}
 
-  /** Tell what the next daemon needs to go on with it, and do nothing any more. */
+  /** Requests the state for the next daemon. The actor ignores all later messages. */
   record HandOver(Guest guest, Consumer<HostHandoverState.Carried> to) implements ProcessCommand {}
 
-  /** Hand over the output that the home has not taken: it is to outlive the daemon. */
+  /** Requests the unacknowledged output, so that it can be spooled to disk. */
   record Keep(Consumer<List<Output>> to) implements ProcessCommand {}
 }

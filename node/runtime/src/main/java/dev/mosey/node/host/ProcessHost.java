@@ -41,9 +41,9 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** Runs the processes that are placed on this node: what others may tell it, and what it tells. */
+/** The factory and message protocol of the actor that runs the tasks placed on this node. */
 public final class ProcessHost {
-  /** What nodes' data directories are in, unless somebody says otherwise. */
+  /** The name of the default parent of the nodes' data directories. */
   private static final String STATE = "mosey";
 
   private static final String GUESTS = ".guests";
@@ -51,9 +51,9 @@ public final class ProcessHost {
   private ProcessHost() {}
 
   /**
-   * Where guests have what is theirs while they are here: in the data directory, which in a shared
-   * cluster no user can enter; then beside it, or beside the folder that is for such directories
-   * alone and closed as well.
+   * Returns the parent of the guests' directories, normally inside the data directory. In a shared
+   * cluster users cannot enter the data directory or its default parent, so a sibling directory is
+   * used.
    */
   public static Path directory(Path data, Users users) {
     if (users == Users.ONE) {
@@ -65,37 +65,35 @@ public final class ProcessHost {
         : folder.resolve(data.getFileName() + GUESTS);
   }
 
-  /**
-   * The process host of a node. Everything of earlier sessions has ended by now.
-   *
-   * @param parts what it works with
-   */
+  /** Creates a node's process host. Leftover processes of earlier sessions must already be gone. */
   public static Behavior<Command> create(Parts parts) {
     return HostActor.create(parts);
   }
 
   /**
-   * What a process host works with.
+   * The dependencies of a process host.
    *
-   * @param post sends to homes and hosts
-   * @param machine tells this machine from others that have had the node's name; null = not said
-   * @param keeper runs the bodies; ended by whoever started it
-   * @param blobs this node's blobs
-   * @param source brings blobs of other nodes
-   * @param attachments where the streams of attached programs are met by their clients
-   * @param memory what outlives the daemon
-   * @param bootClock the clock of the leases
-   * @param clock wall clock
-   * @param directory for the processes' own directories; its content is deleted: see {@link
+   * @param post sends messages to homes and hosts
+   * @param machine distinguishes this machine from others that have used the node's name; may be
+   *     null
+   * @param keeper runs the workloads; the caller closes it
+   * @param blobs this node's blob store
+   * @param source fetches blobs from other nodes
+   * @param attachments connects attached programs to their clients
+   * @param memory stores the state that survives a daemon restart
+   * @param bootClock the clock for leases
+   * @param clock the wall clock
+   * @param directory the parent of the guests' directories, cleared at startup; see {@link
    *     #directory}
-   * @param capacity how much the node takes
-   * @param settings the bounds
-   * @param guests times of leases, reports and moves
-   * @param rules of "at most one": {@link SafetyRules#SAFE}
-   * @param passing told of each effect before it is done
-   * @param carried what the daemon before this one has handed over, or null
-   * @param others of which kinds the other nodes are; null among them of who does not say
-   * @param users for whom it runs them
+   * @param capacity the node's slots and resources
+   * @param settings the host's limits
+   * @param guests the timing of leases, reports and migrations
+   * @param rules the rules that keep a task from running twice at once: {@link SafetyRules#SAFE}
+   * @param passing called with each effect before it is executed
+   * @param carried the state handed over by the previous daemon, or null
+   * @param others supplies the compatibility of the other nodes, with null for a node that reports
+   *     none
+   * @param users the users that tasks run as
    * @param jobFiles gives tasks the files of their submitters
    * @param mounts the mounts of running tasks; null for a host without any
    * @param rollback asks a task's home to roll its files back; null for a host without mounts
@@ -132,7 +130,7 @@ public final class ProcessHost {
     RETURNED
   }
 
-  /** What a process host understands. */
+  /** A message to the process host. */
   public sealed interface Command
       permits Received,
           MoveOut,
@@ -149,20 +147,20 @@ public final class ProcessHost {
           HandOver,
           Internal {}
 
-  /** What only the actor tells itself. */
+  /** A message that the actor sends to itself. */
   non-sealed interface Internal extends Command {}
 
-  /** Orders, chunks taken, offers, images: from homes and other hosts. */
+  /** A message from a home or another host: orders, output acknowledgements, offers and images. */
   public record Received(Envelope envelope) implements Command {}
 
   /**
-   * Give a process away: the only way in which a move begins.
+   * Migrates a task to another node. Every migration starts with this message.
    *
-   * @param id the process, which runs here
-   * @param target to which node
-   * @param reason one word of the move ledger
-   * @param predictedGainSeconds what the policy expects, 0 by hand
-   * @param replyTo told once, when the move has ended in any way
+   * @param id a task running on this node
+   * @param target the destination node
+   * @param reason the one-word reason for the move ledger
+   * @param predictedGainSeconds the gain that the balancer expects; 0 for a manual migration
+   * @param replyTo notified once, when the migration succeeds or fails
    */
   public record MoveOut(
       ProcessId id,
@@ -172,81 +170,81 @@ public final class ProcessHost {
       ActorRef<MoveOutcome> replyTo)
       implements Command {}
 
-  /** From now on {@code watcher} is told all guests after every change, coalesced. */
+  /** Subscribes {@code watcher} to snapshots of the guests. Rapid changes are coalesced. */
   public record Watch(ActorRef<Guests> watcher) implements Command {}
 
-  /** Tells the names of all blobs that are needed here: a sweep of the blobs must keep them. */
+  /** Requests the hashes of the blobs that this host needs, which a sweep must not delete. */
   public record BlobsInUse(ActorRef<Set<String>> replyTo) implements Command {}
 
-  /** Pack it and let it leave to the queue; what can't be packed now is left alone. */
+  /** Checkpoints a task and returns it to the queue. Ignored if it cannot be checkpointed now. */
   public record Freeze(ProcessId id, FrozenBy by) implements Command {}
 
   /**
-   * For what room is kept here from now on, which balancers of other nodes leave alone.
+   * Reserves capacity, which the balancers of other nodes then cannot use.
    *
-   * @param wish null for nothing
+   * @param wish the reservation, or null to clear it
    */
   public record KeepRoom(RoomWish wish) implements Command {}
 
   /**
-   * The home of this name is gone for good: other books may come under its name.
+   * Forgets a permanently removed home, so that new job records are accepted under its name.
    *
-   * @param replyTo told once that is durable, or waits for room on the disk
+   * @param replyTo notified once the change is durable, or deferred because the disk is full
    */
   public record Forget(NodeName home, ActorRef<Done> replyTo) implements Command {}
 
   /**
-   * The home of this name has these books now: forget others that are obeyed here.
+   * Announces a home's current job records, so that this host forgets any others of that home.
    *
-   * @param replyTo told whether there were any
+   * @param replyTo receives true if there were others
    */
   public record Succeed(BooksId books, ActorRef<Boolean> replyTo) implements Command {}
 
-  /** Whether it takes new guests. */
+  /** Sets whether the host accepts new guests. */
   public record ModeChanged(Mode mode) implements Command {}
 
-  /** The owner of this machine needs it, or not: meanwhile others' processes stand still here. */
+  /** Sets whether the machine's owner is active, during which other homes' tasks are suspended. */
   public record OwnerNeeds(boolean all) implements Command {}
 
   /**
-   * A node is a member again, unreachable, or gone: reports are sent and moves given up
-   * accordingly.
+   * Reports a change in a node's reachability, on which the host sends a report or aborts
+   * migrations.
    */
   public record MemberChanged(NodeName node, boolean reachable) implements Command {}
 
   /**
-   * End everything in order: checkpoint what can be, stop the rest with grace; {@code replyTo} is
-   * told when nothing runs any more.
+   * Shuts down gracefully: checkpoints the tasks that support it and terminates the rest. {@code
+   * replyTo} is notified when nothing is running.
    */
   public record ShutDown(ActorRef<Integer> replyTo) implements Command {}
 
   /**
-   * Hand all to the daemon that takes this one's place: what can't be handed over leaves. After a
-   * refusal only {@link ShutDown} is of use.
+   * Hands the guests over to the daemon that replaces this one, and evicts those that cannot be
+   * handed over. After a refusal, the only useful message is {@link ShutDown}.
    *
-   * @param ready how long what is in the middle of something may take to come to its end
-   * @param patience how long the bodies wait for the next daemon
+   * @param ready how long to wait for operations in progress
+   * @param patience how long the keeper waits for the next daemon
    */
   public record HandOver(Duration ready, Duration patience, ActorRef<Handing> replyTo)
       implements Command {}
 
   /**
-   * The answer to {@link HandOver}.
+   * The reply to {@link HandOver}.
    *
-   * @param over what the next daemon is to have, or null
-   * @param refused why nothing can be handed over, or null
+   * @param over the state for the next daemon, or null on failure
+   * @param refused why the handover failed, or null
    */
   public record Handing(HostHandoverState over, String refused) {}
 
   /**
-   * How a move ended.
+   * The result of a migration.
    *
-   * @param id the process
-   * @param target where it was to go
-   * @param failed null when it has been journalled as moved, else why not in one line
-   * @param stays the reason why it stays, if that is one of the balancer's
-   * @param pauseMillis how long it stood still at the source until the home had placed it
-   * @param imageBytes size of the image that was carried
+   * @param id the task
+   * @param target the intended destination
+   * @param failed a one-line reason for the failure, or null if the home has recorded the migration
+   * @param stays the balancer's reason not to migrate, or null
+   * @param pauseMillis how long the task was paused at the source until the home reassigned it
+   * @param imageBytes the size of the transferred image
    */
   public record MoveOutcome(
       ProcessId id,
@@ -255,56 +253,56 @@ public final class ProcessHost {
       StayReason stays,
       double pauseMillis,
       long imageBytes) {
-    /** One that was begun. */
+    /** Creates the result of a migration that was attempted. */
     public MoveOutcome(
         ProcessId id, HostId target, String failed, double pauseMillis, long imageBytes) {
       this(id, target, failed, null, pauseMillis, imageBytes);
     }
 
-    /** One that came to nothing before anything was carried. */
+    /** Returns the result of a migration that was rejected before any transfer. */
     public static MoveOutcome refused(ProcessId id, String why) {
       return new MoveOutcome(id, null, why, 0, 0);
     }
 
-    /** The same for a reason of the balancer's. */
+    /** Returns the result of a migration that the balancer rejected. */
     public static MoveOutcome refused(ProcessId id, Stay stay) {
       return new MoveOutcome(id, null, stay.sentence(), stay.reason(), 0, 0);
     }
   }
 
-  /** How far a guest is, as the scheduler sees it. */
+  /** A guest's phase as the scheduler sees it. */
   public enum Phase {
-    /** It starts, or what that needs is brought. */
+    /** Starting, or fetching the blobs needed to start. */
     PREPARING,
-    /** It runs. */
+    /** Running, or terminating within its grace period. */
     RUNNING,
-    /** It is kept from running. */
+    /** Frozen in place. */
     FROZEN,
-    /** The same for the owner of this machine: it may move. */
+    /** Suspended for the machine's owner, but still able to migrate. */
     RESTING,
-    /** It runs on until the target of its move has answered. */
+    /** Running while the migration target considers the offer. */
     OFFERED,
-    /** It stands still, on its way out. */
+    /** Paused in order to leave this node. */
     MOVING,
-    /** Room is reserved for a move to here. */
+    /** Not here yet; capacity is reserved for the incoming migration. */
     ARRIVING,
-    /** It has gone, and its home may not know yet. */
+    /** No longer on this node, although the home may not know that yet. */
     LEFT
   }
 
   /**
-   * One guest as the scheduler sees it.
+   * A guest as the scheduler sees it.
    *
-   * @param id the process
-   * @param incarnation which
-   * @param spec what it is
-   * @param phase how far it is
-   * @param arrivedAtMillis when it came to this node, epoch milliseconds
-   * @param cpuMillis processor time here so far
-   * @param rssBytes resident memory
-   * @param imageBytes size of its last image, or an estimate
-   * @param dirtyBytes how much of that differs from the image before; all while it is not known
-   * @param files how it uses its home's files
+   * @param id the task
+   * @param incarnation the attempt number
+   * @param spec the job specification
+   * @param phase the current phase
+   * @param arrivedAtMillis the arrival time on this node, in epoch milliseconds
+   * @param cpuMillis the CPU time used on this node
+   * @param rssBytes the resident memory
+   * @param imageBytes the size of the latest image, or an estimate
+   * @param dirtyBytes the bytes changed since the previous image; the full size if unknown
+   * @param files how the guest uses its home's files
    */
   public record GuestView(
       ProcessId id,
@@ -317,7 +315,7 @@ public final class ProcessHost {
       long imageBytes,
       long dirtyBytes,
       FileUse files) {
-    /** One of which it is not known how much of its image changes. */
+    /** Creates a view of a guest whose rate of change is unknown. */
     public GuestView(
         ProcessId id,
         int incarnation,
@@ -341,7 +339,7 @@ public final class ProcessHost {
     }
 
     /**
-     * Where it has its files if it is brought them, as {@link WorkDirectory} makes it.
+     * Returns the directory for staged files. Must match {@link WorkDirectory}.
      *
      * @param guests this node's {@link ProcessHost#directory}
      */
@@ -352,15 +350,15 @@ public final class ProcessHost {
   }
 
   /**
-   * All that is here now; sent to the scheduler and the load monitor after every change, coalesced.
+   * A snapshot of the host, sent to the scheduler and the load monitor after changes.
    *
-   * @param guests every guest
-   * @param free resources not reserved
-   * @param freeSlots how many processes more it would take
-   * @param ahead how many it would take beyond that, because those here end within moments
-   * @param placedByHome how many incarnations placed by each home it has ever accepted in this
-   *     session: see Invitation
-   * @param diskFull whether nobody is let in, whatever is free, because the disk has no room
+   * @param guests all guests
+   * @param free the unreserved resources
+   * @param freeSlots how many more tasks the host would run
+   * @param ahead how many further tasks it would prefetch, because its current tasks are very short
+   * @param placedByHome the number of attempts accepted from each home in this session; see {@code
+   *     Invitation}
+   * @param diskFull true if the host accepts no tasks because its disk is full
    */
   public record Guests(
       List<GuestView> guests,
@@ -369,7 +367,7 @@ public final class ProcessHost {
       int ahead,
       Map<NodeName, Long> placedByHome,
       boolean diskFull) {
-    /** With room on the disk. */
+    /** Creates a snapshot of a host whose disk is not full. */
     public Guests(
         List<GuestView> guests,
         Resources free,
@@ -379,7 +377,7 @@ public final class ProcessHost {
       this(guests, free, freeSlots, ahead, placedByHome, false);
     }
 
-    /** How many slots are taken. */
+    /** Returns the number of occupied slots. */
     public int running() {
       return (int) guests.stream().filter(guest -> guest.phase() != Phase.LEFT).count();
     }

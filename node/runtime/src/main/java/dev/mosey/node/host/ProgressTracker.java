@@ -10,20 +10,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far a program is, by what it prints. Only the end of each stream is kept and looked at, now
- * and then, so that it costs the same however much a program writes. Safe for use by several
- * threads.
+ * Extracts a program's progress from its output. Only the tail of each stream is retained and
+ * scanned periodically, so the cost does not depend on the output volume. Thread-safe.
  */
 final class ProgressTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressTracker.class);
 
-  /** What ffmpeg says of its inputs before it begins is longer than one would think. */
+  /** Large enough for the long description of its inputs that ffmpeg prints at startup. */
   private static final int KEPT = 16 * 1024;
 
   private final ProgressPattern pattern;
 
   /**
-   * Goes where the program goes; or null. A program that goes on does not say again what it had.
+   * The private directory, or null. The total is saved there, because a restored program does not
+   * print it again.
    */
   private final Path memory;
 
@@ -32,7 +32,10 @@ final class ProgressTracker {
   private boolean recalls;
   private final byte[][] ends = {new byte[0], new byte[0]};
 
-  /** What was written since the last look; what was read then may be older than the other's. */
+  /**
+   * Marks the streams written since the last scan. Rescanning an unchanged one could yield stale
+   * progress.
+   */
   private final boolean[] isNew = new boolean[2];
 
   private String said;
@@ -45,7 +48,7 @@ final class ProgressTracker {
     this.user = user;
   }
 
-  /** Null when nobody wants to know, or not in a way that is understood. */
+  /** Returns null if the job has no progress pattern, or an invalid one. */
   static ProgressTracker of(WorkloadRequest order, WorkloadServices place) {
     String text = order.environment().get(ProgressPattern.VARIABLE);
     if (text == null || text.isEmpty()) {
@@ -59,7 +62,7 @@ final class ProgressTracker {
     }
   }
 
-  /** Reads what came with the program, once it is there; whoever asks does not wait for it. */
+  /** Loads the saved total in the background if the total is still unknown. */
   private void recall() {
     if (memory == null || recalls || !Double.isNaN(pattern.total())) {
       return;
@@ -80,7 +83,7 @@ final class ProgressTracker {
     recalls = false;
     if (Double.isNaN(pattern.total()) && !Double.isNaN(total)) {
       pattern.total(total);
-      isNew[0] = isNew[1] = true; // it may mean something now
+      isNew[0] = isNew[1] = true; // Rescan with the total.
     }
   }
 
@@ -96,7 +99,7 @@ final class ProgressTracker {
     return memory.resolve("progress");
   }
 
-  /** It has written to stream 1 or 2. */
+  /** Appends output to the tail of stream 1 (stdout) or 2 (stderr). */
   synchronized void wrote(int stream, byte[] bytes) {
     byte[] before = ends[stream - 1];
     int kept = Math.max(0, Math.min(before.length, KEPT - bytes.length));
@@ -109,7 +112,7 @@ final class ProgressTracker {
     isNew[stream - 1] = true;
   }
 
-  /** How far it is, when that has changed since it was last asked for; else null. */
+  /** Returns the progress if it has changed since the last call, otherwise null. */
   synchronized String news() {
     String now = null;
     try {
@@ -126,7 +129,7 @@ final class ProgressTracker {
         place.blocking().execute(() -> keep(all));
       }
     } catch (IllegalStateException | NumberFormatException unknown) {
-      return null; // whoever looks sees what was known last
+      return null; // The last reported progress stays visible.
     }
     if (now == null || now.equals(said)) {
       return null;

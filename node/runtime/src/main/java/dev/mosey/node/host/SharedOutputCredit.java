@@ -1,8 +1,8 @@
 package dev.mosey.node.host;
 
 /**
- * Credit for output that goes two ways, to a client and to the home: more of it may come once both
- * have taken what came before, so that the slower one sets the pace. Safe for several threads.
+ * Computes the credit for output that goes to both a client and the home. Credit is granted only
+ * for bytes that both have acknowledged, so the slower one sets the pace. Thread-safe.
  */
 final class SharedOutputCredit {
   private long client;
@@ -10,30 +10,30 @@ final class SharedOutputCredit {
   private long given;
   private boolean homeAlone;
 
-  /** By how much the client is ahead of the home; less than 0 where the home is. */
+  /** Returns how many bytes the client is ahead of the home; negative if it is behind. */
   synchronized long ahead() {
     return client - home;
   }
 
-  /** Goes on where another one has stood. */
+  /** Restores the client's lead after a handover. */
   synchronized void ahead(long bytes) {
     client = Math.max(0, bytes);
     home = Math.max(0, -bytes);
   }
 
-  /** The client has taken so many more bytes; how many more may come for that. */
+  /** Records bytes acknowledged by the client, and returns the credit to grant. */
   synchronized int client(int bytes) {
     client += bytes;
     return next();
   }
 
-  /** The home has taken so many more bytes; how many more may come for that. */
+  /** Records bytes acknowledged by the home, and returns the credit to grant. */
   synchronized int home(int bytes) {
     home += bytes;
     return next();
   }
 
-  /** The program is being ended: no client can hold that up any more. */
+  /** Stops waiting for the client, which must not delay a kill. */
   synchronized void waitForHomeAlone() {
     homeAlone = true;
   }

@@ -6,26 +6,28 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Whether a process would do something about SIGTERM, or simply be ended by it. */
+/** How a process would react to SIGTERM. */
 enum SigtermHandling {
-  /** It would be ended. */
+  /** The default action applies, which terminates the process. */
   NOT,
 
-  /** It holds it back, to fetch it itself; or only for this moment, as a shell does to fork. */
+  /**
+   * The signal is blocked, either for {@code sigwait} or only briefly, as in a shell that forks.
+   */
   BLOCKS,
 
-  /** It has a handler, or ignores it. */
+  /** The signal is caught or ignored. */
   HANDLES;
 
   private static final int SIGTERM = 15;
 
   /**
-   * What a process does. Unknown, because it is gone or nothing can be read of it, counts as {@link
-   * #HANDLES}: nothing would be gained by waiting.
+   * Reads a process's signal masks. Returns {@link #HANDLES} if the process is gone or unreadable,
+   * since waiting would not help.
    */
   static SigtermHandling sigterm(long pid) {
     try {
-      // Another process may have any bytes as its name.
+      // The process name may contain arbitrary bytes.
       Path status = Path.of("/proc", Long.toString(pid), "status");
       List<String> lines = Files.readAllLines(status, StandardCharsets.ISO_8859_1);
       if (has(lines, "SigCgt:") || has(lines, "SigIgn:")) {

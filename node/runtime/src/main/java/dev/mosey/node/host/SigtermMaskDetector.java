@@ -6,19 +6,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Whether a process holds SIGTERM back for good, to fetch it itself, or only for a moment, as a
- * shell does to fork. On a busy machine that moment is long, so no look counts at which the process
- * was only waiting for a processor, for itself or for its child.
+ * Distinguishes a process that blocks SIGTERM permanently, to wait for it, from one that blocks it
+ * briefly, like a shell that forks. A fork can take long on a busy machine, so samples do not count
+ * while the process or its child is only waiting for a CPU.
  *
- * @param looks how many have counted
- * @param ticks its processor time at the last one
+ * @param looks the number of samples counted
+ * @param ticks the process's CPU time at the last counted sample
  */
 record SigtermMaskDetector(int looks, long ticks) {
   static final SigtermMaskDetector NONE = new SigtermMaskDetector(0, 0);
 
   private static final int FOR_GOOD = 20;
 
-  /** Places in /proc/PID/stat, counted from the state, which follows the name. */
+  /** Field indices in /proc/PID/stat, counted from the state field. */
   private static final int USER_TICKS = 11;
 
   private static final int SYSTEM_TICKS = 12;
@@ -27,7 +27,7 @@ record SigtermMaskDetector(int looks, long ticks) {
     return looks >= FOR_GOOD;
   }
 
-  /** What is known after one more look. */
+  /** Takes another sample and returns the updated detector. */
   SigtermMaskDetector lookingAt(long pid) {
     if (SigtermHandling.sigterm(pid) != SigtermHandling.BLOCKS) {
       return NONE;
@@ -43,7 +43,10 @@ record SigtermMaskDetector(int looks, long ticks) {
     }
   }
 
-  /** After a look that found it blocked, in this state and with so much processor time used. */
+  /**
+   * Returns the detector after a sample that found SIGTERM blocked, given the process state and CPU
+   * time.
+   */
   SigtermMaskDetector stillBlocked(char state, long used) {
     boolean starves = (state == 'R' || state == 'D') && used == ticks;
     return starves ? this : new SigtermMaskDetector(looks + 1, used);

@@ -5,7 +5,10 @@ import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Reason;
 
-/** What its host had to do with the end of one body. Called by one {@link GuestProcess} only. */
+/**
+ * Records whether and why the host terminated a workload, in order to explain its exit. Called only
+ * by its {@link GuestProcess}.
+ */
 final class TerminationTracker {
   private static final int SIGKILL = 9;
 
@@ -17,40 +20,39 @@ final class TerminationTracker {
     this.memory = memory;
   }
 
-  /** It is asked to end; the first reason counts, and null is none. */
+  /** Records a termination request. The first non-null reason wins. */
   void asked(Reason why) {
     if (asked == null) {
       asked = why;
     }
   }
 
-  /** The same, with a signal that nobody survives. */
+  /** Records a termination by SIGKILL. */
   void killed(Reason why) {
     asked(why);
     killed = true;
   }
 
-  /** A user sends it a signal. */
+  /** Records a signal sent by a user. */
   void signalled(int number) {
     killed |= number == SIGKILL;
   }
 
-  /** Why it was asked to end, or null. */
+  /** Returns why the workload was asked to terminate, or null. */
   Reason asked() {
     return asked;
   }
 
   /**
-   * How it ended, with the reason where there is one. A SIGKILL that nobody here has sent is the
-   * kernel's, if it has just killed for want of memory; a shell exits with the same status when
-   * that befell what it ran.
+   * Adds the reason, if any, to an exit status. A SIGKILL that this host did not send is attributed
+   * to a recent OOM kill; so is a shell's exit code for a child killed that way.
    *
-   * @param itself whether it is certain that it has ended before it could hear of any wish
+   * @param itself true if the workload certainly exited before any termination request reached it
    */
   Exit of(Exit exit, boolean itself) {
     boolean sigkill = exit.shellStatus() == Exit.signal(SIGKILL).shellStatus();
     if (sigkill && !killed && exit.cause() != null) {
-      return exit; // its control group knows it better
+      return exit; // The cgroup's reason is more precise.
     }
     if (sigkill && !killed && memory.hasKilled()) {
       return exit.withReason(ExitReasons.OUT_OF_MEMORY);

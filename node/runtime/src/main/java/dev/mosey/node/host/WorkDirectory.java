@@ -24,15 +24,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The directory of a command that is brought its files: no other body sees it, and it goes with the
- * incarnation. What was given along is laid there before it begins; what it leaves behind is packed
- * when it has ended.
+ * The working directory of a command with staged files, which belongs to one attempt. Input files
+ * are unpacked into it before the start, and result files are archived after the exit.
  */
 final class WorkDirectory {
-  /** What Mosey itself says when a program has done its part and its files can't be had. */
+  /** The exit code reported when the program succeeded but its result files cannot be stored. */
   private static final int OWN_FAILURE = 125;
 
-  /** How a command has ended, with the files that it leaves behind, or null for none. */
+  /** A command's exit status and its archived result files, which may be null. */
   record Left(Exit exit, Packed files) {}
 
   private final Staging staging;
@@ -52,7 +51,7 @@ final class WorkDirectory {
     return path;
   }
 
-  /** Makes it as it is when a program begins. */
+  /** Resets the directory to contain only the input files. */
   void lay() throws IOException {
     if (staging.in() == null) {
       place.files().users().run(user, this::empty);
@@ -77,8 +76,8 @@ final class WorkDirectory {
   }
 
   /**
-   * Packs what the program leaves behind. When that can't be done it has not ended well, whatever
-   * it says itself: who waits for its files would miss them.
+   * Archives the result files. If that fails, the task fails regardless of its exit code, because
+   * its results would be missing.
    */
   Left leave(Exit exit) {
     if (staging.out().isEmpty()) {
@@ -97,9 +96,9 @@ final class WorkDirectory {
   }
 
   /**
-   * What the patterns name, by its name there.
+   * Returns the files that match the output patterns, keyed by relative name.
    *
-   * @param missed the patterns; those that name something are taken out
+   * @param missed initially all patterns; those that match a file are removed
    */
   private Map<String, Path> named(List<String> missed) throws IOException {
     Map<String, PathMatcher> patterns = new LinkedHashMap<>();

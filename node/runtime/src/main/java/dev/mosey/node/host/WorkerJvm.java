@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The command line of a worker JVM, and an archive of the classes that it loads, with which it
- * starts in half of the time.
+ * Builds the command line of worker JVMs and maintains their class data sharing (CDS) archive,
+ * which halves their startup time.
  */
 final class WorkerJvm {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerJvm.class);
@@ -51,7 +51,7 @@ final class WorkerJvm {
 
   private static final String ARCHIVE = archiveName();
 
-  /** Made by {@code libexec/make-caches}, if at all. */
+  /** Created by {@code libexec/make-caches}; may not exist. */
   private static final Path SHIPPED_ARCHIVE =
       ClassLocation.of(Worker.class).resolveSibling("cache").resolve(ARCHIVE);
 
@@ -61,10 +61,9 @@ final class WorkerJvm {
   private final AtomicBoolean training = new AtomicBoolean();
 
   /**
-   * Nothing is started yet.
+   * Creates the launcher without starting a JVM.
    *
-   * @param directory for the archive, which is made when a worker is first needed, unless one came
-   *     with the installation
+   * @param directory holds the archive that is generated on first use if the installation has none
    */
   WorkerJvm(Keeper keeper, HostSettings settings, Path directory) {
     this.keeper = keeper;
@@ -72,7 +71,10 @@ final class WorkerJvm {
     this.ownArchive = directory.resolve(ARCHIVE);
   }
 
-  /** An archive serves one JVM and these very files, also where they were moved together. */
+  /**
+   * An archive is valid only for one JVM version and these exact jars, which may be relocated
+   * together.
+   */
   private static String archiveName() {
     StringBuilder made = new StringBuilder(Runtime.version().toString());
     for (String each : CLASS_PATH.split(":")) {
@@ -82,12 +84,12 @@ final class WorkerJvm {
     return "worker-%08x.jsa".formatted(made.toString().hashCode());
   }
 
-  /** Where the archive is, or will be. */
+  /** Returns the archive's path; the file may not exist yet. */
   Path archive() {
     return Files.exists(SHIPPED_ARCHIVE) ? SHIPPED_ARCHIVE : ownArchive;
   }
 
-  /** Has the archive made in the background, unless it is there. */
+  /** Generates the archive in the background if it does not exist. */
   void train() {
     if (Files.exists(archive()) || !training.compareAndSet(false, true)) {
       return;
@@ -105,7 +107,7 @@ final class WorkerJvm {
     }
   }
 
-  /** Starts quickly: no shared statistics file, the simplest collector; and says nothing itself. */
+  /** Returns the launcher with options for a fast, silent start. */
   private List<String> java() {
     String named = settings.java().command();
     return List.of(
@@ -117,7 +119,7 @@ final class WorkerJvm {
         "-Xlog:disable");
   }
 
-  /** What the keeper is to start: a worker of this kind. */
+  /** Returns the keeper's specification for a worker with the given profile. */
   WorkloadSpec spec(WorkerPool.Kind kind, long leaseBootMillis, List<String> arguments) {
     ArrayList<String> command = new ArrayList<>(java());
     Path archive = archive();
@@ -141,7 +143,7 @@ final class WorkerJvm {
         .build();
   }
 
-  /** Puts the archive in its place when it was made whole. */
+  /** Moves the archive into place after a successful training run. */
   private final class Training implements WorkloadListener {
     private final Path made;
 

@@ -25,14 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts worker JVMs, and keeps a few idle ones ready: a JVM's directory, environment and heap
- * can't be changed once it runs, so an idle one serves only programs of the same {@link Kind}.
- * Those are what an array and a moving program need.
+ * Starts worker JVMs and keeps a few idle ones ready for array tasks and incoming migrations. A
+ * running JVM's directory, environment and heap cannot change, so an idle worker serves only
+ * programs with the same {@link Kind}.
  */
 final class WorkerPool {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
 
-  /** Arrivals for which a worker is started ahead of them, at most; each takes some 40 MiB. */
+  /** The maximum number of workers reserved for incoming migrations; each uses about 40 MiB. */
   private static final int PROMISED_MAX = 16;
 
   private static final long PROMISE_SECONDS = 60;
@@ -43,15 +43,15 @@ final class WorkerPool {
   private final GuestFiles files;
   private final Deque<Idle> idle = new ArrayDeque<>();
 
-  /** Those of the idle ones that are to start when others have. */
+  /** Idle workers that are not spawned until others have finished starting. */
   private final Deque<Idle> waiting = new ArrayDeque<>();
 
   private int starting;
 
   /**
-   * Nothing is started yet.
+   * Creates an empty pool.
    *
-   * @param files from which they read
+   * @param files makes images and the class archive readable by workers
    */
   WorkerPool(Keeper keeper, HostSettings settings, GuestFiles files) {
     this.keeper = keeper;
@@ -61,14 +61,14 @@ final class WorkerPool {
   }
 
   /**
-   * What can't be changed in a running JVM.
+   * The properties that are fixed when a JVM starts.
    *
-   * @param as its user, or null: whoever runs the daemon
-   * @param directory working directory
-   * @param environment the whole of it
-   * @param heapMb largest heap; 0 = the JVM's own choice
-   * @param jar of the program, which an idle worker has loaded already
-   * @param className of the program
+   * @param as the account to run as, or null for the daemon's user
+   * @param directory the working directory
+   * @param environment the complete environment
+   * @param heapMb the maximum heap size; 0 means the JVM's default
+   * @param jar the program's jar, which an idle worker preloads
+   * @param className the program's class
    */
   record Kind(
       Account as,
@@ -79,12 +79,12 @@ final class WorkerPool {
       String className) {}
 
   /**
-   * A worker of this kind: the one that was promised, another idle one, or a new one. Its task may
-   * be written to it at once.
+   * Returns the task's reserved worker, another matching idle worker, or a new one. The task can be
+   * sent to the worker immediately.
    *
-   * @param id whose body it becomes
-   * @param leaseBootMillis as in {@link dev.mosey.node.keeper.KeeperWorkload#start}
-   * @throws KeeperException if none can be started
+   * @param id the task to run
+   * @param leaseBootMillis as in {@link Workload#start}
+   * @throws KeeperException if no worker can be started
    */
   KeeperWorkload take(ProcessId id, Kind kind, long leaseBootMillis, WorkloadListener listener) {
     jvm.train();
@@ -114,8 +114,9 @@ final class WorkerPool {
   }
 
   /**
-   * Who was promised a worker will go on from this image, or from one like it: let it be read while
-   * others decide. Complete when it was, or will not be.
+   * Lets the task's reserved worker read an image while the migration is still being decided. The
+   * task will resume from this image or a similar one. Completes when the read is finished or
+   * skipped.
    */
   CompletableFuture<Void> readAhead(ProcessId id, Blob image) {
     Idle promised = promised(id);
@@ -138,7 +139,7 @@ final class WorkerPool {
     return promised;
   }
 
-  /** The same of an image that is no blob here. */
+  /** Reads ahead an image file that is not in the blob store. */
   CompletableFuture<Void> readAhead(ProcessId id, Path image) {
     Idle promised = promised(id);
     return promised == null
@@ -147,8 +148,8 @@ final class WorkerPool {
   }
 
   /**
-   * Sees to it that one of this kind is idle; the longest idle of another kind makes room. Complete
-   * when it waits for its task, or will never do so.
+   * Ensures that a matching worker is idle, evicting the oldest idle worker if necessary. Completes
+   * when the worker is ready or has failed.
    */
   CompletableFuture<Void> warm(Kind kind) {
     Idle added = new Idle(kind);
@@ -173,11 +174,10 @@ final class WorkerPool {
   }
 
   /**
-   * The same for one that is to arrive: several that come at the same time get a worker each, or
-   * all but the first would stand still while a JVM starts. What was promised and not taken in time
-   * is an idle worker like others.
+   * Reserves an idle worker for an incoming migration. Concurrent migrations get a worker each, so
+   * that none stays paused while a JVM starts. An expired reservation releases the worker.
    *
-   * @param id who is to arrive; asked again for the same, it has the same one
+   * @param id the incoming task; repeated calls reuse its worker
    */
   CompletableFuture<Void> promise(ProcessId id, Kind kind) {
     Idle added = new Idle(kind);
@@ -214,7 +214,7 @@ final class WorkerPool {
         return;
       }
       promised.promisedTo = null;
-      // What it has read is of no use to anybody else, and may be large.
+      // An image that was read ahead is useless to other tasks and may be large.
       given = promised.hasRead() ? promised : makeRoom();
       if (given != promised) {
         idle.addLast(promised);
@@ -225,7 +225,7 @@ final class WorkerPool {
     }
   }
 
-  /** What has to go for one more that nobody was promised; null when there is room. */
+  /** Removes and returns the oldest unreserved worker if the pool is full, otherwise null. */
   private Idle makeRoom() {
     List<Idle> free = idle.stream().filter(each -> each.promisedTo == null).toList();
     if (free.size() < settings.java().idleWorkers()) {
@@ -236,8 +236,8 @@ final class WorkerPool {
   }
 
   /**
-   * Starts it, or lets it wait: where more start than there are cores for it, the first is ready no
-   * sooner than the last.
+   * Spawns or queues a worker. Starting more JVMs at once than the cores allow would delay all of
+   * them.
    */
   private void start(Idle added) {
     synchronized (this) {
@@ -282,7 +282,7 @@ final class WorkerPool {
     idle.remove(gone);
   }
 
-  /** Ends the idle ones. */
+  /** Kills the idle workers. */
   void close() {
     List<Idle> all;
     synchronized (this) {
@@ -292,7 +292,7 @@ final class WorkerPool {
     all.forEach(Idle::end);
   }
 
-  /** A JVM that waits; it passes on what it is told once somebody has adopted it. */
+  /** An idle worker JVM. After adoption, it forwards keeper events to the task's listener. */
   private final class Idle implements WorkloadListener {
     final Kind kind;
     final CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -300,10 +300,10 @@ final class WorkerPool {
     private WorkloadListener listener;
     private boolean over;
 
-    /** What it was asked to read, null when nothing was; complete when it has. */
+    /** Completes when the worker has read an image ahead; null if none was requested. */
     private CompletableFuture<Void> read;
 
-    /** Who is to arrive, or null; guarded by the pool. */
+    /** The incoming task, or null if unreserved. Guarded by the pool's lock. */
     private ProcessId promisedTo;
 
     Idle(Kind kind) {
@@ -317,7 +317,7 @@ final class WorkerPool {
       }
     }
 
-    /** Whether it is still there. */
+    /** Assigns the worker to a listener. Returns false if the worker is not running. */
     synchronized boolean adopt(WorkloadListener by) {
       if (over || body == null) {
         return false;
@@ -327,7 +327,10 @@ final class WorkerPool {
       return true;
     }
 
-    /** Has it read something before its task, if it takes the wish as a whole. */
+    /**
+     * Sends a read-ahead request if the worker is idle and the whole frame fits into the input
+     * window.
+     */
     synchronized CompletableFuture<Void> read(byte[] frame) {
       boolean free = !over && listener == null && body != null;
       if (!free || body.room(WorkloadStream.CONTROL) < frame.length) {
@@ -342,9 +345,9 @@ final class WorkerPool {
       return read != null;
     }
 
-    /** It waits for its task, or waits no more. */
+    /** Completes the pending futures once the worker is ready, adopted or gone. */
     private synchronized void settle() {
-      // Whoever waited for it may at once have it read something: that is still to be done.
+      // Read the field first: a callback may start a new read-ahead, which must stay pending.
       CompletableFuture<Void> asked = read;
       settled.complete(null);
       if (asked != null) {
@@ -389,7 +392,7 @@ final class WorkerPool {
       if (to != null) {
         to.control(body, bytes);
       } else {
-        body.grantControl(bytes.length); // only that it is ready
+        body.grantControl(bytes.length); // An idle worker only sends Ready.
         settle();
       }
     }

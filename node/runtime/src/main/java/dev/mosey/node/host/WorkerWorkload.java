@@ -35,11 +35,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A Java program in a JVM of its own, driven over the control channel. */
+/** Runs a Java program in a worker JVM, which it drives over the control channel. */
 final class WorkerWorkload implements Workload {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerWorkload.class);
 
-  /** The worker's answer to a wish for a checkpoint; its own have request 0. */
+  /** The request ID of a checkpoint without a pause. The worker's periodic checkpoints use 0. */
   private static final int CHECKPOINT = -1;
 
   private static final int SIGTERM = 15;
@@ -57,10 +57,13 @@ final class WorkerWorkload implements Workload {
   private boolean lapsed;
   private boolean discarded;
 
-  /** Packed and stopped: between two steps its program does nothing, but threads of its own may. */
+  /**
+   * True while the JVM is frozen for a pause. The program takes no steps then, but could have other
+   * threads.
+   */
   private boolean stopped;
 
-  /** It stands still for the owner of this machine. */
+  /** True while the task is suspended because the machine's owner is active. */
   private boolean rests;
 
   WorkerWorkload(
@@ -75,7 +78,7 @@ final class WorkerWorkload implements Workload {
     this.scratch = order.directory().resolve("images");
   }
 
-  /** The worker that a guest needs. */
+  /** Returns the worker profile that the job needs. */
   static WorkerPool.Kind kind(JobSpec spec, Map<String, String> given, GuestFiles files)
       throws IOException {
     Account account = files.users().account(spec.user());
@@ -83,7 +86,7 @@ final class WorkerWorkload implements Workload {
     Map<String, String> environment = WorkloadSpec.environmentOf(account, given);
     environment.putIfAbsent("PATH", CommandLine.PATH_DEFAULT);
     environment.replace("PWD", spec.cwd());
-    // The heap is what was asked for less what the JVM needs beside it.
+    // Leave a quarter of the requested memory for the JVM's non-heap use.
     long memoryMb = (long) spec.resources().memoryMb();
     long heapMb = memoryMb == 0 ? 0 : Math.max(memoryMb * 3 / 4, 16);
     return new WorkerPool.Kind(
@@ -107,7 +110,10 @@ final class WorkerWorkload implements Workload {
     }
   }
 
-  /** The next worker must not take the processor from one that has just stood still. */
+  /**
+   * Delays the next idle worker after a restore, so that it does not compete with this task for
+   * CPU.
+   */
   private Executor warmer() {
     return order.image() == null
         ? place.blocking()
@@ -222,7 +228,7 @@ final class WorkerWorkload implements Workload {
   @Override
   public synchronized void pause(int request) {
     if (rests && running != null) {
-      running.thaw(); // it packs itself
+      running.thaw(); // It must run to checkpoint.
     }
     send(new ToWorker.Pack(request, true));
   }
@@ -285,7 +291,7 @@ final class WorkerWorkload implements Workload {
       case FromWorker.Packed packed -> {
         if (packed.request() > 0) {
           freeze();
-        } // its image is out: nobody waits for this
+        } // The image is already written, so there is no need to wait for the freeze.
         place.blocking().execute(() -> keep(packed));
       }
       case FromWorker.NotPacked failed -> {
@@ -325,7 +331,10 @@ final class WorkerWorkload implements Workload {
     }
   }
 
-  /** Its user says where it lies: then it is what that user may read, whatever it is. */
+  /**
+   * Moves an image file into the blob store. The worker chooses the path, so the file is read with
+   * its user's permissions.
+   */
   private Blob take(Path file, Consumer<Blob> named) throws IOException {
     if (users() == Users.ONE) {
       return place.blobs().take(file, named);
@@ -352,7 +361,7 @@ final class WorkerWorkload implements Workload {
     return discarded;
   }
 
-  /** Told by the keeper, on its threads. */
+  /** Receives keeper events on the keeper's threads. */
   private final class Listener implements WorkloadListener {
     @Override
     public void started(KeeperWorkload body, long pid) {}
@@ -414,7 +423,7 @@ final class WorkerWorkload implements Workload {
       synchronized (WorkerWorkload.this) {
         if (!stopped && !rests) {
           body.thaw();
-        } // it was to go on before it stood still
+        } // The thaw covers a resume that came before the freeze completed.
       }
     }
 

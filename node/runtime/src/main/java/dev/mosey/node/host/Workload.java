@@ -5,41 +5,40 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Exit;
 
 /**
- * What really runs: an operating-system process or a Java program. One body serves one incarnation;
- * it may begin anew in it, after a pause that led nowhere. Its methods are called by one actor,
- * only ask, and return at once; what comes of it is told as {@link WorkloadEvent}s, from any
- * thread.
+ * The running program of one attempt: a command or a Java program. It may be respawned within the
+ * attempt, for example after an aborted migration. A single actor calls the methods, which return
+ * immediately; results arrive as {@link WorkloadEvent}s on any thread.
  */
 interface Workload {
   /**
-   * Starts; {@link WorkloadEvent.Started} or {@link WorkloadEvent.Refused} follows.
+   * Starts the program; {@link WorkloadEvent.Started} or {@link WorkloadEvent.Refused} follows.
    *
-   * @param leaseBootMillis until when it may run, on the boot clock; 0 = it needs no lease
+   * @param leaseBootMillis the lease deadline on the boot clock; 0 means no lease
    */
   void start(long leaseBootMillis);
 
-  /** Until when it may run, on the boot clock; 0 = it needs no lease any more. */
+  /** Sets the lease deadline on the boot clock; 0 removes the lease. */
   void lease(long leaseBootMillis);
 
   /** Delivers a signal. */
   void signal(int number);
 
-  /** Delivers a signal to its first process alone, where it has several. */
+  /** Delivers a signal to the main process only. */
   default void signalFirst(int number) {
     signal(number);
   }
 
-  /** Asks it to end: SIGTERM. Its end is {@link WorkloadEvent.Ended}. */
+  /** Sends SIGTERM. The exit is reported as {@link WorkloadEvent.Ended}. */
   void terminate();
 
-  /** Ends it and all it has started. Its end is {@link WorkloadEvent.Ended}. */
+  /** Kills the program and its descendants. The exit is reported as {@link WorkloadEvent.Ended}. */
   void kill();
 
   /**
-   * Asks for a safe point: {@link WorkloadEvent.Paused} or {@link WorkloadEvent.NotPaused} follows,
-   * or its end.
+   * Requests a safe point. {@link WorkloadEvent.Paused} or {@link WorkloadEvent.NotPaused} follows,
+   * unless the program exits first.
    *
-   * @param request echoed in the answer
+   * @param request the ID to echo in the event
    */
   void pause(int request);
 
@@ -47,45 +46,50 @@ interface Workload {
   default void willBeStored() {}
 
   /**
-   * It is to stand still where it is, or no longer. A pause is answered all the same, for which it
-   * may run for a moment; a wish to end lets it go on.
+   * Suspends the program or lifts the suspension. A suspended program may run briefly to serve a
+   * pause, and is resumed in order to terminate.
    */
   void rest(boolean now);
 
-  /** The wish to pause is withdrawn: whoever asked waits for the answer no longer. */
+  /** Cancels a pause request that has not been answered. */
   default void unpause() {}
 
   /**
-   * After {@link WorkloadEvent.Paused}: go on here.
+   * Resumes the program on this node after {@link WorkloadEvent.Paused}.
    *
-   * @param from what was packed, as it was told; null for a body that only stood still
+   * @param from the image from that event, or null if the program was only stopped in place
    */
   void resume(Packed from);
 
-  /** Asks for a checkpoint while it runs on: {@link WorkloadEvent.Checkpointed} may follow. */
+  /**
+   * Requests a checkpoint of the running program; {@link WorkloadEvent.Checkpointed} may follow.
+   */
   void checkpoint();
 
-  /** Lets so many more bytes of output come. */
+  /** Grants credit for more output. */
   void grant(int bytes);
 
-  /** Whether {@link #tick} is to be called now and then. */
+  /** Returns true if {@link #tick} must be called periodically. */
   default boolean wantsLooks() {
     return false;
   }
 
-  /** Looks whether there is something that nobody tells. */
+  /** Polls for changes that raise no event, such as a committed checkpoint. */
   default void tick() {}
 
-  /** What the next daemon needs to go on with it; only of a body that lives outside of this one. */
+  /**
+   * Returns the state that the next daemon needs. Supported only by workloads that can outlive this
+   * daemon.
+   */
   default HostHandoverState.Kept keep() {
     throw new UnsupportedOperationException(
         "this kind of task cannot be handed over to a new daemon");
   }
 
   /**
-   * In place of {@link #start}: goes on with what the daemon before this one has kept.
+   * Takes over a workload from the previous daemon; called instead of {@link #start}.
    *
-   * @return why it can't and is to be ended, or null
+   * @return why the workload cannot continue and must be killed, or null
    */
   default String adopt(HostHandoverState.Kept kept, long leaseBootMillis) {
     throw new UnsupportedOperationException(
@@ -93,11 +97,11 @@ interface Workload {
   }
 
   /**
-   * This is how it has ended, for whoever has its streams; only after {@link WorkloadEvent.Ended}.
+   * Sends the final exit status to an attached client. Call only after {@link WorkloadEvent.Ended}.
    */
   default void told(Exit exit) {}
 
-  /** It is over and its place may be tidied up; kills without an event what still runs. */
+  /** Releases the workload's resources, and kills any remaining processes without an event. */
   void discard();
 
   /** Sets the target node of the next pause, or null if the pause is not for a migration. */

@@ -8,14 +8,14 @@ import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.Reason;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 
-/** What a {@link Workload} tells the actor that drives it. */
+/** An event that a {@link Workload} reports to the actor that drives it. */
 sealed interface WorkloadEvent {
-  /** It runs. */
+  /** The program is running. */
   record Started() implements WorkloadEvent {}
 
-  /** It was not started and will not be. */
+  /** The program could not be started. */
   record Refused(RefusalCode code, String why) implements WorkloadEvent {
-    /** A command, as its keeper says it. */
+    /** Converts the keeper's start failure of a command. */
     static Refused of(StartFailure refusal) {
       RefusalCode code =
           switch (refusal.reason()) {
@@ -29,7 +29,10 @@ sealed interface WorkloadEvent {
       return of(code, refusal);
     }
 
-    /** The system's own words do not say what is missing. */
+    /**
+     * Adds context to a directory error, because the system's error text does not name the
+     * directory.
+     */
     static Refused of(RefusalCode code, StartFailure refusal) {
       String what =
           code == RefusalCode.NO_DIRECTORY ? "cannot enter the job's working directory: " : "";
@@ -37,67 +40,67 @@ sealed interface WorkloadEvent {
     }
   }
 
-  /** It has written to stream 1 (standard output) or 2 (standard error). */
+  /** The program has written to stream 1 (stdout) or 2 (stderr). */
   record Output(int stream, byte[] bytes) implements WorkloadEvent {}
 
-  /** What it says of itself. */
+  /** The program has reported its progress. */
   record Progress(String line) implements WorkloadEvent {}
 
-  /** What it uses now. */
+  /** The current resource usage. */
   record Usage(long cpuMillis, long rssBytes, int processes) implements WorkloadEvent {}
 
-  /** It takes more than it may, and is to be ended for that. */
+  /** The workload has exceeded a resource limit and must be killed. */
   record Exceeds(Reason why) implements WorkloadEvent {}
 
   /**
-   * Stands still at a safe point and is packed; {@link Paused} or {@link NotPaused} follows. Told
-   * only where that takes a while.
+   * The image of a paused workload can be read; {@link Paused} or {@link NotPaused} follows. Sent
+   * only if storing the image is slow.
    *
-   * @param request which wish this answers
-   * @param packed its state, which can be read here and is not durable yet
+   * @param request the ID of the pause request
+   * @param packed the image, which is not durable yet
    */
   record Packing(int request, Packed packed) implements WorkloadEvent {}
 
   /**
-   * Stands still at a safe point.
+   * The workload has paused at a safe point.
    *
-   * @param request which wish this answers
-   * @param packed its state, or null when it would begin again elsewhere
-   * @param stoodMillis for so long it has stood still already
+   * @param request the ID of the pause request
+   * @param packed the image, or null if another node would restart the program from the beginning
+   * @param stoodMillis how long the workload has already been paused
    */
   record Paused(int request, Packed packed, long stoodMillis) implements WorkloadEvent {
-    /** It has just come to stand still. */
+    /** Creates the event for a workload that has just paused. */
     Paused(int request, Packed packed) {
       this(request, packed, 0);
     }
   }
 
-  /** Runs on, or will: the pause was refused. */
+  /** The pause failed, and the program keeps running or is about to resume. */
   record NotPaused(int request, String why) implements WorkloadEvent {}
 
-  /** A checkpoint that it had committed while running could not be stored. */
+  /** A checkpoint committed by the running program could not be stored. */
   record CheckpointFailed(String why) implements WorkloadEvent {}
 
-  /** Took a checkpoint and runs on. */
+  /** A checkpoint was stored, and the program keeps running. */
   record Checkpointed(Packed packed) implements WorkloadEvent {}
 
   /**
-   * It has ended; all its output has been told.
+   * The program has exited, and all its output has been reported.
    *
-   * @param exit how
-   * @param cpuMillis processor time in all
-   * @param itself whether it is certain that no wish of its host had a part in it
-   * @param files what it leaves behind for its home, or null
+   * @param exit the exit status
+   * @param cpuMillis the total CPU time
+   * @param itself true if the host certainly did not cause the exit
+   * @param files the archived result files, or null
    */
   record Ended(Exit exit, long cpuMillis, boolean itself, Packed files) implements WorkloadEvent {
     private static final int SIGTERM = 15;
 
-    /** It leaves no files behind. */
+    /** Creates the event for a task without result files. */
     Ended(Exit exit, long cpuMillis, boolean itself) {
       this(exit, cpuMillis, itself, null);
     }
 
-    /** How its keeper has it. */
+    /** Converts the keeper's exit status. */
     static Exit exit(WorkloadExit told) {
       Integer left = told.endedWithIt() == 0 ? null : Integer.valueOf(told.endedWithIt());
       return told.signalled()
@@ -105,15 +108,15 @@ sealed interface WorkloadEvent {
           : new Exit(told.value(), null, null, left);
     }
 
-    /** Who has a status of its own was not killed; so only SIGTERM can have had a part in it. */
+    /** A process with an exit code was not killed, so only SIGTERM could have prompted its exit. */
     static boolean byItself(WorkloadExit told) {
       return !told.signalled() && !told.hasHeard(SIGTERM);
     }
   }
 
   /**
-   * It was ended by no doing of its own or its user's, nor for its lease: the keeper is gone.
-   * Nothing of it runs any more.
+   * The workload was lost through no fault of its own, for example because the keeper died. None of
+   * its processes is still running.
    */
   record Lost(Reason why, long cpuMillis) implements WorkloadEvent {
 
@@ -122,8 +125,8 @@ sealed interface WorkloadEvent {
     }
 
     /**
-     * Ended by its keeper when its lease was over: that is no end of its own, also where a renewal
-     * came in the same moment.
+     * The keeper killed the workload when its lease expired. This counts as a loss even if a
+     * renewal arrived at the same moment.
      */
     static Lost leaseLapsed(long cpuMillis) {
       return new Lost(InterruptionReasons.LEASE_NOT_RENEWED, cpuMillis);
@@ -131,13 +134,13 @@ sealed interface WorkloadEvent {
   }
 
   /**
-   * A packed state, durable in this node's blobs.
+   * An image in this node's blob store.
    *
-   * @param blob the image
-   * @param format of the image
-   * @param stdout how much this body had written by then since it was made, in bytes; -1 = all that
-   *     has been told
-   * @param stderr the same for standard error
+   * @param blob the image's content
+   * @param format the image format
+   * @param stdout the bytes that this attempt had written to stdout, or -1 for all output reported
+   *     so far
+   * @param stderr the same for stderr
    */
   record Packed(Blob blob, String format, long stdout, long stderr) {}
 }

@@ -51,7 +51,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the bodies of a node, once all that they need is here. */
+/** Fetches and verifies the blobs that guests need, and creates their workloads. */
 final class WorkloadFactory {
   private static final Logger LOG = LoggerFactory.getLogger(WorkloadFactory.class);
 
@@ -76,16 +76,18 @@ final class WorkloadFactory {
   /** When each task was offered to this node, its home, because it mostly waited for files. */
   private final Map<ProcessId, Long> returned = new ConcurrentHashMap<>();
 
-  /** Images that were checked as they were written here a moment ago, and not read since. */
+  /**
+   * Images that were verified while being fetched, and need no second check before their first use.
+   */
   private final Set<String> brought = ConcurrentHashMap.newKeySet();
 
-  /** What jobs name and was found sound here, and when its file had last been changed then. */
+  /** The verified job blobs, each with its file's modification time at verification. */
   private final Map<String, FileTime> sound = new ConcurrentHashMap<>();
 
   /**
-   * None is made yet.
+   * Creates the factory and deletes the guest directories of earlier sessions.
    *
-   * @param news run when something else is to be seen in {@link #view}; by any thread
+   * @param news called on any thread when the result of {@link #view} has changed
    */
   WorkloadFactory(ProcessHost.Parts parts, Runnable news) {
     this.parts = parts;
@@ -118,7 +120,10 @@ final class WorkloadFactory {
     files.begin(ofThose(parts.carried()));
   }
 
-  /** Nothing that earlier sessions left runs any more but what was handed over. */
+  /**
+   * Returns the directories of the guests that were handed over, which are the only ones still in
+   * use.
+   */
   private Set<Path> ofThose(HostHandoverState handed) {
     Set<Path> used = new HashSet<>();
     if (handed != null) {
@@ -141,7 +146,7 @@ final class WorkloadFactory {
     }
   }
 
-  /** What others see of the guests. */
+  /** Returns a snapshot of the guests for the host's watchers. */
   ProcessHost.Guests view(HostMachine guests) {
     changes.look(guests.all());
     if (!returned.isEmpty()) {
@@ -171,7 +176,9 @@ final class WorkloadFactory {
         : ProcessHost.FileUse.ORDINARY;
   }
 
-  /** Finds out whether there is room for what guests bring; a disk that hangs holds up nobody. */
+  /**
+   * Checks the free disk space in the background, so that a hung disk does not block the caller.
+   */
   void lookAtDisk() {
     if (!looking.compareAndSet(false, true)) {
       return;
@@ -192,14 +199,17 @@ final class WorkloadFactory {
         });
   }
 
-  /** So many bodies run: those that ask for nothing share one control group. */
+  /**
+   * Scales the CPU weight of the daemon's cgroup, which all workloads without a resource request
+   * share.
+   */
   void share(long bodies) {
     if (parts.keeper().groups().why() == null) {
       blocking.execute(() -> parts.keeper().groups().share(bodies));
     }
   }
 
-  /** Why this node can't run such a job, or null: to be known before it moves to here. */
+  /** Returns why this node cannot run the job, or null. Checked before accepting a migration. */
   String unable(JobSpec spec) {
     if (diskFull) {
       return "the node's disk is full";
@@ -220,9 +230,9 @@ final class WorkloadFactory {
   }
 
   /**
-   * Brings what a body needs and tells the process, at once when all is here.
+   * Fetches the blobs that a workload needs and then calls back, immediately if all are local.
    *
-   * @param tell gets {@link ProcessCommand.Ready}
+   * @param tell receives {@link ProcessCommand.Ready}
    */
   void prepare(StartBody start, Consumer<ProcessCommand> tell) {
     parts
@@ -297,8 +307,8 @@ final class WorkloadFactory {
   }
 
   /**
-   * What lies here and a body will read is read before, once, and again when its file has changed.
-   * What is damaged is thrown away: its home may still have it.
+   * Verifies a local blob on first use and whenever its file has changed. A corrupt blob is
+   * deleted, so that it can be fetched again from the home.
    */
   private void look(Blob blob) {
     FileTime checked = sound.get(blob.sha256());
@@ -333,7 +343,9 @@ final class WorkloadFactory {
     }
   }
 
-  /** What lay here is read before anybody goes on from it; damaged it is no use. */
+  /**
+   * Verifies a local blob's checksum. A corrupt blob is deleted before the exception is rethrown.
+   */
   private void verify(Blob blob) {
     try {
       parts.blobs().verify(blob.sha256());
@@ -346,7 +358,10 @@ final class WorkloadFactory {
     }
   }
 
-  /** The body of a guest whose blobs are all here, or why there is none. */
+  /**
+   * Returns the workload factory for a guest whose blobs are all local, or the reason it cannot
+   * start.
+   */
   ProcessCommand.Ready make(StartBody start, HostMount mount) {
     JobSpec spec = start.spec();
     WorkloadEvent.Refused refused = refusedFor(spec.user());
@@ -407,10 +422,10 @@ final class WorkloadFactory {
   }
 
   /**
-   * The same for one that runs on from the daemon before this one. That may have run all programs
-   * as itself, or each as its user, where this one does not.
+   * Like {@link #make}, for a guest handed over by the previous daemon. Fails if that daemon
+   * started the program as a different user than this one would.
    *
-   * @param kept what the previous daemon has left of the body
+   * @param kept the workload's handover state
    */
   ProcessCommand.Ready again(StartBody start, HostHandoverState.Kept kept) {
     long pid = kept.pid();
@@ -433,7 +448,7 @@ final class WorkloadFactory {
     }
   }
 
-  /** Null when this user's jobs can run here. */
+  /** Returns null if the user's jobs can run on this node. */
   private WorkloadEvent.Refused refusedFor(String user) {
     try {
       parts.users().account(user);
@@ -445,16 +460,16 @@ final class WorkloadFactory {
     }
   }
 
-  /** What runs inside the daemon is nobody's but the daemon's. */
+  /** In-process code runs as the daemon's user, so no jar is trusted in a shared cluster. */
   private boolean isTrusted(JobSpec spec) {
     return parts.users() == Users.ONE && trusted.contains(spec.jar().sha256());
   }
 
   /**
-   * A process is offered: what it needs is fetched, a worker for it started, and an older image
-   * brought, which the worker reads: with all its code loaded and its memory taken, it reads the
-   * one that counts ten times as fast. Complete when all of that is done, so that the process need
-   * not stand still for it; also when something could not be had: the start will say so.
+   * Prepares for an offered task in order to shorten its downtime: fetches its blobs, starts a
+   * worker and pre-copies the base image. The worker reads that image to load its classes and grow
+   * its heap, which makes reading the final image ten times faster. Completes when all steps have
+   * finished; see {@link #lacks} for failures.
    */
   CompletionStage<Void> expect(NodeName source, Offer offer) {
     if (offer.forFiles()) {
@@ -474,17 +489,17 @@ final class WorkloadFactory {
                     : pool.readAhead(offer.id(), base));
   }
 
-  /** The image that will come builds on this one. */
+  /** Fetches the base of the incremental image that will follow. */
   private CompletionStage<Blob> bring(NodeName source, Blob older) {
     return CompletableFuture.runAsync(() -> look(older), blocking)
         .thenCompose(looked -> parts.source().fetch(List.of(source), older));
   }
 
   /**
-   * Why a process must not come that was expected: what it needs can't be had; or null. What only
-   * takes long may be here in time.
+   * Returns why an offer must be refused because the job's blobs are unavailable, or null. A
+   * timeout is not a reason, since the blobs may still arrive in time.
    *
-   * @param failure of {@link #expect}, or null
+   * @param failure the failure of {@link #expect}, or null
    */
   String lacks(JobSpec spec, Throwable failure) {
     boolean comes = failure == null || cause(failure) instanceof TimeoutException;
@@ -493,12 +508,12 @@ final class WorkloadFactory {
         : "the node cannot fetch the job's input files: " + ErrorMessages.of(cause(failure));
   }
 
-  /** All others that were expected will not come. */
+  /** Discards the base images of tasks that are no longer expected. */
   void expectOnly(Predicate<ProcessId> coming) {
     bases.keepOnly(coming);
   }
 
-  /** A program may come soon: what it needs is fetched, and a worker for it started. */
+  /** Fetches an incoming task's blobs and reserves a worker for it. */
   CompletionStage<Void> warm(ProcessId id, JobSpec spec) {
     List<Blob> missing = missing(spec);
     CompletableFuture<Void> here =
@@ -525,7 +540,7 @@ final class WorkloadFactory {
     }
   }
 
-  /** Why this image can't be brought back on this machine, or null. */
+  /** Returns why the image cannot be restored on this machine, or null. */
   private String obstacle(Image image) {
     MachineCompatibility needs = MachineCompatibility.ofImage(image.format());
     return needs == null
@@ -533,7 +548,10 @@ final class WorkloadFactory {
         : needs.obstacle(place.node().value(), LiveProbe.of(place.settings().live()).kind());
   }
 
-  /** Brings an image into the store; what came of it is for the {@code HostMachine}. */
+  /**
+   * Fetches an image into the blob store, and returns the result as an input for {@code
+   * HostMachine}.
+   */
   CompletionStage<HostInput> fetch(HostEffect.FetchImage wish) {
     Image image = wish.image();
     String obstacle = obstacle(image);
@@ -595,19 +613,21 @@ final class WorkloadFactory {
     return blob;
   }
 
-  /** The image is here, from which that one will probably go on; complete when it was read. */
+  /** Lets the task's reserved worker read the image from which the task will probably resume. */
   CompletionStage<Void> readAhead(ProcessId id, Image image) {
     return pool.readAhead(id, image.blob());
   }
 
-  /** Why there is no body: where only the disk is full, its image and blobs are not to blame. */
+  /**
+   * Converts a preparation failure. A full disk has its own code, so that the image is not blamed.
+   */
   static WorkloadEvent.Refused refusal(Throwable failure) {
     Throwable cause = cause(failure);
     RefusalCode code = StoreException.isFull(cause) ? RefusalCode.NO_SPACE : RefusalCode.NO_IMAGE;
     return new WorkloadEvent.Refused(code, ErrorMessages.of(cause));
   }
 
-  /** What failed, without the wrapping of futures. */
+  /** Removes the {@link CompletionException} wrapper, if any. */
   static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()

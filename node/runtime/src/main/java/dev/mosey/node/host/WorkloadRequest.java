@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a body needs to know of the incarnation that it serves. All blobs named in it are here.
+ * Describes the attempt that a workload runs. All blobs that it refers to are local.
  *
- * @param id the process
- * @param incarnation which
- * @param spec what it is
- * @param image from where to go on; null from the beginning
+ * @param id the task
+ * @param incarnation the attempt number
+ * @param spec the job specification
+ * @param image the image to resume from, or null to start from the beginning
  * @param entry the line of {@code --each-line}, or null
- * @param environment what the user gave along
- * @param cwd where it is to run, unless its files are brought to it
- * @param devices what it has for itself, by resource
- * @param directory a directory of its own in the data directory
- * @param files the mount of its home's files, or null
+ * @param environment the submitted environment
+ * @param cwd the working directory, unless the job has staged files
+ * @param devices the assigned devices, by resource
+ * @param directory the attempt's own directory on this host
+ * @param files the mount of the home's files, or null
  */
 record WorkloadRequest(
     ProcessId id,

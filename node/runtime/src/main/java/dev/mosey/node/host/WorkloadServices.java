@@ -14,17 +14,18 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a node offers its bodies.
+ * The node's services that workloads use.
  *
- * @param node its name
- * @param keeper runs operating-system processes
- * @param blobs images, jars, input files
- * @param blocking where work that waits for the disk is done
- * @param bootMillis the clock of the leases
- * @param settings the bounds
- * @param attachments where the streams of attached programs are met by their clients
- * @param others of which kinds the other nodes are; null among them of who does not say
- * @param files where they have what is theirs
+ * @param node this node's name
+ * @param keeper runs OS processes
+ * @param blobs stores images, jars and input files
+ * @param blocking runs work that blocks on disk I/O
+ * @param bootMillis the clock for leases
+ * @param settings the host's limits
+ * @param attachments connects attached programs to their clients
+ * @param others supplies the compatibility of the other nodes, with null for a node that reports
+ *     none
+ * @param files manages the guests' directories
  * @param rollback asks a task's home to roll its files back
  */
 record WorkloadServices(

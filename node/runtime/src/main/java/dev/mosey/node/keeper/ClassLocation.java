@@ -4,13 +4,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** Where the files of this installation are. */
+/** Locates the files of this installation. */
 public final class ClassLocation {
   private ClassLocation() {}
 
   /**
-   * The jar or class folder that a class of the class path is read from. Not by its code source: a
-   * JVM that starts from a cache of classes names the place where that cache was made, or none.
+   * Returns the jar or class directory that contains a class. The code source is not used, because
+   * a JVM started from a class cache reports the location where the cache was built, or none.
    */
   public static Path of(Class<?> type) {
     String file = type.getName().replace('.', '/') + ".class";

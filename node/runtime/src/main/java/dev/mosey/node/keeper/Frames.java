@@ -11,25 +11,26 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The frames between daemon and keeper; {@code node/keeper/src/mosd-keeper.c} describes them. A
- * frame is: u32 size of the payload, u8 type, u64 body, payload; all numbers big-endian.
+ * Defines the frames between daemon and keeper, which {@code node/keeper/src/mosd-keeper.c}
+ * documents. A frame consists of a u32 payload size, a u8 type, a u64 workload ID and the payload.
+ * Integers are big-endian.
  *
- * <p>An instance collects outgoing frames. Not thread-safe.
+ * <p>An instance buffers outgoing frames. Not thread-safe.
  */
 final class Frames {
   static final int PROTOCOL_VERSION = 4;
   static final int HEADER_BYTES = 13;
   static final int CHUNK_BYTES = 64 << 10;
 
-  /** Among the limits: as which user, and group, a body runs. */
+  /** Pseudo-limits that carry the uid and gid to run as. */
   static final byte LIMIT_USER = (byte) 128;
 
   static final byte LIMIT_GROUP = (byte) 129;
 
-  /** The variable that has its other groups. */
+  /** Carries the supplementary groups. */
   private static final String GROUPS = "MOSEY_GROUPS";
 
-  /** The variable that says for whom a session is opened, and by which program. */
+  /** Carries the user name and the program that opens the PAM session. */
   private static final String SESSION = "MOSEY_SESSION";
 
   static final byte HELLO = 1;
@@ -62,19 +63,19 @@ final class Frames {
   static final byte HELD = 76;
   static final byte STOPPED = 77;
 
-  /** No job says these of itself. */
+  /** Variables that only the daemon may set. They are removed from a job's environment. */
   private static final Set<String> OURS = Set.of(OrphanSweep.VARIABLE, GROUPS, SESSION);
 
   private static final int KEPT_BYTES = 1 << 20;
 
   private ByteBuffer buffer = ByteBuffer.allocate(16 << 10);
 
-  /** How many bytes wait here. */
+  /** Returns the number of buffered bytes. */
   int size() {
     return buffer.position();
   }
 
-  /** The bytes that wait, from 0 to {@link #size}. */
+  /** Returns the backing array, which is valid up to {@link #size}. */
   byte[] array() {
     return buffer.array();
   }
@@ -100,7 +101,7 @@ final class Frames {
     return buffer;
   }
 
-  /** Whole frames that another instance has collected. */
+  /** Appends complete frames encoded by another instance. */
   void add(byte[] frames) {
     if (frames.length == 0) {
       return;
@@ -140,7 +141,7 @@ final class Frames {
         .put((byte) (scope == KeeperWorkload.Scope.TREE ? 1 : 0));
   }
 
-  /** One frame per 64 KiB. */
+  /** Splits the input into frames of at most 64 KiB. */
   void input(long body, WorkloadStream stream, byte[] bytes) {
     for (int from = 0; from < bytes.length; from += CHUNK_BYTES) {
       int size = Math.min(CHUNK_BYTES, bytes.length - from);
@@ -160,7 +161,7 @@ final class Frames {
     frame(SPAWN, body, payload.length).put(payload);
   }
 
-  /** The payload of a spawn frame; it may be larger than is allowed. */
+  /** Encodes the payload of a SPAWN frame. The caller must check its size. */
   static byte[] spawnPayload(WorkloadSpec spec, String fence) {
     byte[] directory = bytes(spec.directory() == null ? "" : spec.directory().toString());
     byte[] stdin =
@@ -220,7 +221,6 @@ final class Frames {
     return payload.array();
   }
 
-  /** What only the daemon says of a body. */
   private static Stream<byte[]> ours(Account as, String fence) {
     List<String> ours = new ArrayList<>();
     if (as != null) {

@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keeper for machines without a C compiler: the same contract over {@link ProcessBuilder},
- * inside the daemon. It enforces leases and silence only while the daemon's JVM runs, and ends with
- * it only in an orderly stop; what a kill -9 leaves behind goes at the next start ({@link
- * OrphanSweep}). What a body has started is found by a mark in its environment, so a program that
- * detaches itself and drops its environment is missed. Exit statuses above 128 count as signals,
- * and CPU times are not known.
+ * The fallback keeper for machines without a C compiler, built on {@link ProcessBuilder} inside the
+ * daemon. It enforces leases and the heartbeat timeout only while the JVM runs. Workloads survive a
+ * {@code kill -9} of the daemon until the next start runs {@link OrphanSweep}.
+ *
+ * <p>Descendants are found by an environment variable, so a process that detaches and clears its
+ * environment is missed. Exit codes above 128 are reported as signals, and exits carry no CPU time.
  */
 final class JavaKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(JavaKeeper.class);
@@ -31,7 +31,7 @@ final class JavaKeeper implements Keeper {
   private static final Duration END_PATIENCE = Duration.ofSeconds(20);
   private static final String PATH_DEFAULT = "/usr/local/bin:/usr/bin:/bin";
 
-  /** By which letter a shell knows a limit, and how many bytes its unit has. */
+  /** Maps a limit's name to its {@code ulimit} option letter, followed by the size of its unit. */
   private static final Map<String, String> SHELL_LIMITS =
       Map.of(
           "cpu", "t1", "fsize", "f512", "data", "d1024", "stack", "s1024", "core", "c512", "nofile",
@@ -105,9 +105,7 @@ final class JavaKeeper implements Keeper {
     bodies.remove(body.id());
   }
 
-  /**
-   * What stands in the way of a start, found by looking before it: there is no way to tell after.
-   */
+  /** Checks for start failures in advance, because they cannot be identified afterwards. */
   private Optional<StartFailure> refusal(WorkloadSpec spec) {
     if (bodies.size() >= settings.bodiesMax()) {
       return refuse(
@@ -200,7 +198,7 @@ final class JavaKeeper implements Keeper {
     return Optional.empty();
   }
 
-  /** What is put before a command: lower priority and a session of its own. */
+  /** Returns the wrapper commands that set the priority, session, soft limits and umask. */
   private List<String> prefix(WorkloadSpec spec) {
     List<String> prefix = new ArrayList<>();
     if (spec.nice() > 0) {
@@ -219,7 +217,7 @@ final class JavaKeeper implements Keeper {
     return prefix;
   }
 
-  /** What a shell does for them. */
+  /** Returns shell commands that set the soft limits, capped at the hard limits. */
   private static String softLimits(String limits) {
     StringBuilder script = new StringBuilder();
     for (String limit : limits.split(" ")) {
@@ -253,7 +251,7 @@ final class JavaKeeper implements Keeper {
       LockSupport.parkNanos(WATCH_PERIOD.toNanos());
       boolean stoodStill = System.nanoTime() - looked > settings.silenceLimit().toNanos() / 2;
       looked = System.nanoTime();
-      // Who should have been heard stood still as well.
+      // The whole JVM was stalled, including the sender of the heartbeats.
       if (stoodStill) {
         heardNanos = looked;
       }
@@ -274,7 +272,7 @@ final class JavaKeeper implements Keeper {
         Runtime.getRuntime().removeShutdownHook(atExit);
       }
     } catch (IllegalStateException e) {
-      LOG.debug("event=keeper-closed-at-exit"); // the machine is shutting down already: it is gone
+      LOG.debug("event=keeper-closed-at-exit"); // The JVM is already shutting down.
     }
   }
 

@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A body under {@link JavaKeeper}. Its threads: one per stream, each waiting for credit or for
- * bytes, and one that waits for its end, kills what is left of it and reports.
+ * A workload run by {@link JavaKeeper}. It has one thread per stream, and one that waits for the
+ * main process, kills any leftover processes and reports the exit.
  */
 final class JavaKeeperWorkload implements KeeperWorkload {
-  /** The variable by which all that the body starts is found. */
+  /** The environment variable that identifies all processes of the workload. */
   private static final String MARK = "MOSEY_BODY";
 
-  /** Variables that are for keepers, and for no program. */
+  /** Variables addressed to the keeper, which are removed from the program's environment. */
   private static final Set<String> KEEPERS =
       Set.of(
           WorkloadSpec.UMASK,
@@ -43,7 +43,9 @@ final class JavaKeeperWorkload implements KeeperWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(JavaKeeperWorkload.class);
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** Java opens no descriptors for a child beyond 2; the shell does, from two named pipes. */
+  /**
+   * Java cannot pass descriptors above 2 to a child, so a shell opens them from two named pipes.
+   */
   private static final String OPEN_CONTROL = "exec 3<\"$1\" 4>\"$2\"; shift 2; exec \"$@\"";
 
   private final long id;
@@ -82,7 +84,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     mark = fence + "." + ProcessHandle.current().pid() + "." + id;
     List<String> command = new ArrayList<>();
     if (spec.control()) {
-      Files.createDirectories(scratch); // /tmp is tidied while a node is idle for days
+      Files.createDirectories(scratch); // A /tmp cleaner may have removed it.
       controlIn = makeFifo(scratch.resolve(id + ".in"));
       controlOut = makeFifo(scratch.resolve(id + ".out"));
       command.addAll(List.of("/bin/sh", "-c", OPEN_CONTROL, "sh"));
@@ -130,7 +132,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     if (!spec.control()) {
       return;
     }
-    // Opening waits for the other side, hence on their own threads.
+    // Opening a named pipe blocks until the peer opens it, so each thread opens its own.
     reader(
         "control",
         () -> new FileInputStream(controlOut.toFile()),
@@ -192,7 +194,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
       over = true;
       stdin.stop();
       control.stop();
-      onEnd.accept(this); // its place is free for whoever hears of its end
+      onEnd.accept(this); // Free the slot before reporting the exit.
       call(() -> report(status));
       reported = true;
     } catch (InterruptedException e) {
@@ -210,7 +212,10 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  /** A reader or writer may still wait for a body that ended before it had opened its side. */
+  /**
+   * Deletes the named pipes, and unblocks threads still waiting for the exited workload to open
+   * them.
+   */
   private void closeControl() {
     if (!spec.control()) {
       return;
@@ -224,7 +229,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  /** One call at a time, and a listener's fault ends nothing. */
+  /** Runs listener callbacks one at a time, and logs their exceptions. */
   private void call(Runnable callback) {
     synchronized (callLock) {
       try {
@@ -240,7 +245,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     call(() -> listener.refused(this, refusal));
   }
 
-  /** Kills it; it will be reported as lost for this reason. */
+  /** Kills the workload, which is then reported as lost with this reason. */
   void lose(String reason) {
     lostReason = reason;
     kill();
@@ -256,7 +261,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
     if (process == null) {
       return;
-    } // what is only being started can't be killed yet: the next time
+    } // A workload that is still starting is killed on the next check.
     lapsed = true;
     call(() -> listener.leaseLapsed(this));
     kill();
@@ -300,7 +305,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  /** There is none: {@link JavaKeeper} refuses bodies that want a terminal. */
+  /** Does nothing, since {@link JavaKeeper} refuses workloads that need a terminal. */
   @Override
   public void resize(int rows, int columns) {}
 
@@ -311,7 +316,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
     aside(
         () -> {
-          // Without setsid the group would be the daemon's own.
+          // Without setsid the workload has no process group of its own, so fall back to the tree.
           boolean group = scope == Scope.GROUP && SystemCalls.kill(-process.pid(), number);
           if (!group) {
             tree(ProcessTable.read()).keySet().forEach(pid -> SystemCalls.kill(pid, number));
@@ -342,7 +347,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     aside(() -> OrphanSweep.sweep(MARK, mark, false));
   }
 
-  /** Looking through /proc takes time, which callers don't have. */
+  /** Runs the task on a new thread, because scanning /proc is slow and callers must not block. */
   private void aside(Runnable task) {
     if (!over && process != null) {
       thread("ask", task).start();
@@ -375,7 +380,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
       feeder(stream).end();
     } else {
       unread.add(stream);
-      outputCredit.grant(1); // its reader may wait for some
+      outputCredit.grant(1); // Wakes a reader that waits for credit.
     }
   }
 
@@ -387,12 +392,12 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     };
   }
 
-  /** Opens a stream, perhaps only once somebody is at its other end. */
+  /** Opens a stream; may block until the other end is opened. */
   private interface Opening<T extends Closeable> {
     T open() throws IOException;
   }
 
-  /** How many bytes may still come. */
+  /** The number of output bytes that may still be read. */
   private static final class Credit {
     private long bytes;
 
@@ -400,7 +405,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
       this.bytes = bytes;
     }
 
-    /** Waits until there is some. */
+    /** Blocks until credit is available, and returns the amount. */
     synchronized int await() throws InterruptedException {
       while (bytes <= 0) {
         wait();
@@ -408,7 +413,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
       return (int) bytes;
     }
 
-    /** Two streams share one credit, so that it may be overdrawn by a chunk. */
+    /** Two streams share one credit, so it can be overdrawn by one chunk. */
     synchronized void take(int taken) {
       bytes -= taken;
     }
@@ -422,7 +427,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  /** What waits to be written to the body. */
+  /** Queues input and writes it to one of the workload's streams. */
   private final class Feeder {
     private final WorkloadStream stream;
     private final Queue<byte[]> waiting = new ArrayDeque<>();
@@ -484,7 +489,7 @@ final class JavaKeeperWorkload implements KeeperWorkload {
               out.flush();
             }
           } catch (IOException e) {
-            broken = true; // nobody reads it any more; the sender must not wait for ever
+            broken = true; // Discard further input, so that the sender does not stall.
           }
           taken(bytes.length);
           if (!over) {

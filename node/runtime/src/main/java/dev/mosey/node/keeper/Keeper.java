@@ -3,15 +3,20 @@ package dev.mosey.node.keeper;
 import java.time.Duration;
 
 /**
- * Runs bodies outside the daemon's own life: when the daemon dies, stops or falls silent, and when
- * the lease of a body lapses, the keeper ends what may no longer run.
+ * Supervises workloads on behalf of the daemon. The keeper kills a workload when its lease expires,
+ * and all workloads when the daemon dies or misses the heartbeat timeout.
  */
 public interface Keeper extends AutoCloseable {
-  /** How far a keeper can be relied upon. */
+  /** The strength of a keeper's guarantees. */
   enum Supervision {
-    /** A process of its own: nothing survives daemon or keeper, however it detached itself. */
+    /**
+     * A separate process. No workload process outlives the daemon or the keeper, even if it has
+     * detached.
+     */
     STRONG("keeper and wardens"),
-    /** Inside the daemon: what runs survives a kill -9 or a stop of it, until the next start. */
+    /**
+     * Inside the daemon. Workloads survive a SIGKILL or SIGSTOP of the daemon until its next start.
+     */
     WEAK("weak supervision");
 
     private final String text;
@@ -20,54 +25,58 @@ public interface Keeper extends AutoCloseable {
       this.text = text;
     }
 
-    /** As {@code features} prints it. */
+    /** Returns the description that the {@code features} subcommand prints. */
     public String text() {
       return text;
     }
   }
 
   /**
-   * Starts a body. It may be refused later: {@link WorkloadListener#refused}.
+   * Starts a workload. A failure may also be reported later through {@link
+   * WorkloadListener#refused}.
    *
-   * @throws KeeperException if the keeper has ended, is too far behind, or the request is too large
+   * @throws KeeperException if the keeper has exited, its queue is full, or the request is too
+   *     large
    */
   KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener);
 
   /**
-   * Says that the daemon is alive. To be called by whoever's silence should end the bodies (an
-   * actor's tick), several times within the silence limit.
+   * Signals that the daemon is alive. Must be called several times per heartbeat timeout, by the
+   * component whose stall should kill the workloads, such as the host actor.
    */
   void heartbeat();
 
-  /** Asks for {@link WorkloadListener#usage} of every body: one pass over {@code /proc} for all. */
+  /**
+   * Requests {@link WorkloadListener#usage} for all workloads, in a single scan of {@code /proc}.
+   */
   void requestUsage();
 
-  /** How far it can be relied upon. */
   Supervision supervision();
 
-  /** Where bodies run that ask for memory or cores. */
+  /** Returns the cgroups for workloads that request memory or cores. */
   default WorkloadCgroups groups() {
     return WorkloadCgroups.none("the task supervisor does not support cgroups");
   }
 
   /**
-   * Tells of a body that an earlier program has left, from now on; before {@link #goOn}. What had
-   * to be told of it meanwhile is told then.
+   * Registers a listener for a workload of the previous daemon. Must be called before {@link
+   * #goOn}, which delivers the events held back during the handover.
    */
   default KeeperWorkload adopt(long id, WorkloadListener listener) {
     throw new KeeperException(
         KeeperException.Reason.ENDED, "the previous daemon left no tasks to take over");
   }
 
-  /** What was left and is wanted has been adopted; all else is ended. */
+  /** Resumes event delivery after a handover, and kills the workloads that were not adopted. */
   default void goOn() {}
 
   /**
-   * Stops telling, so that the program that takes this one's place can go on with all bodies. Only
-   * {@link #close} may follow, which then does nothing.
+   * Stops delivering events, so that the next daemon can take over all workloads. A later {@link
+   * #close} does nothing.
    *
-   * @param patience how long the bodies wait for {@link #goOn} of the next one; then they end
-   * @throws KeeperException when the bodies can't be handed over
+   * @param patience how long to wait for the next daemon's {@link #goOn} before killing the
+   *     workloads
+   * @throws KeeperException if the workloads cannot be handed over
    */
   default KeeperHandoverState handOver(Duration patience) {
     throw new KeeperException(
@@ -76,14 +85,14 @@ public interface Keeper extends AutoCloseable {
   }
 
   /**
-   * What the next program is to have, once nobody here asks anything of a body any more: with what
-   * was asked since {@link #handOver}, which the next one passes on.
+   * Adds the requests made since {@link #handOver} to the state, for the next daemon to send. Call
+   * once no further requests can be made.
    */
   default KeeperHandoverState complete(KeeperHandoverState handed) {
     return handed;
   }
 
-  /** Kills all bodies and ends; each is reported as lost. Waits until they are gone. */
+  /** Kills all workloads, reports them as lost and stops the keeper. Blocks until they are gone. */
   @Override
   void close();
 }

@@ -1,16 +1,19 @@
 package dev.mosey.node.keeper;
 
-/** A keeper could not be started, or can't take a body. The message is fit for a user. */
+/**
+ * Thrown if a keeper cannot be started or cannot accept a workload. The message is suitable for
+ * users.
+ */
 public final class KeeperException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** Why a keeper refuses. */
+  /** The kind of failure. */
   public enum Reason {
-    /** It has ended or could not be started. */
+    /** The keeper has exited or could not be started. */
     ENDED,
-    /** It is behind with what it was asked; try again later. */
+    /** The keeper's request queue is full; the caller may retry later. */
     BUSY,
-    /** Command and environment are too large. */
+    /** The command and its environment exceed the frame size limit. */
     TOO_LARGE
   }
 

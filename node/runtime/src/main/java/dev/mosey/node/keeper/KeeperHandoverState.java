@@ -3,17 +3,16 @@ package dev.mosey.node.keeper;
 import java.util.Map;
 
 /**
- * A keeper between two daemons of one process: what the program that takes this one's place needs
- * to go on with it. The descriptors are open in this process, and stay so in its successor.
+ * The state that a new daemon needs to take over the keeper after {@code execve}. The descriptors
+ * stay open across the exec.
  *
- * @param pid the keeper's process id
- * @param toKeeper the pipe to it
- * @param fromKeeper the pipe from it
- * @param complaints its stderr
- * @param lastBody the greatest body id that was used
- * @param unsaid frames that it is still to be sent, or null
- * @param rooms of bodies that have not taken all their input: how much more they would take now; or
- *     null
+ * @param pid the keeper's PID
+ * @param toKeeper the descriptor of the pipe to the keeper
+ * @param fromKeeper the descriptor of the pipe from the keeper
+ * @param complaints the descriptor of the keeper's stderr pipe
+ * @param lastBody the highest workload ID assigned so far
+ * @param unsaid encoded frames not yet sent to the keeper, or null
+ * @param rooms the free bytes in the stdin window of each workload with pending input, or null
  */
 public record KeeperHandoverState(
     long pid,
@@ -23,7 +22,7 @@ public record KeeperHandoverState(
     long lastBody,
     byte[] unsaid,
     Map<Long, Integer> rooms) {
-  /** One to which nothing is to be said, and that has no input on its way. */
+  /** Creates a state without unsent frames or pending input. */
   public KeeperHandoverState(
       long pid, int toKeeper, int fromKeeper, int complaints, long lastBody) {
     this(pid, toKeeper, fromKeeper, complaints, lastBody, null, null);

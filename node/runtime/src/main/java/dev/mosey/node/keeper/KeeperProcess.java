@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** The keeper as a process with three pipes, started by this program or by the one before it. */
+/** The keeper's OS process and its three pipes. It was started by this daemon or a previous one. */
 sealed interface KeeperProcess {
   int STDERR = 2;
   String WRITE_ONLY = "1";
@@ -29,14 +29,14 @@ sealed interface KeeperProcess {
 
   InputStream complaints();
 
-  /** Done when it has ended. */
+  /** Completes when the keeper has exited. */
   CompletableFuture<?> onExit();
 
   default boolean isAlive() {
     return !onExit().isDone();
   }
 
-  /** Whether it has ended within the time. */
+  /** Returns true if the keeper exits within the timeout. */
   default boolean waitFor(long seconds) throws InterruptedException {
     try {
       onExit().get(seconds, TimeUnit.SECONDS);
@@ -51,10 +51,10 @@ sealed interface KeeperProcess {
   void destroyForcibly();
 
   /**
-   * Makes its pipes outlive this program. Java does not tell their numbers: they are those that
-   * both processes have open.
+   * Duplicates the pipes so that they survive an exec. Java does not expose their descriptors, so
+   * they are identified as the pipes that both processes have open.
    *
-   * @throws IOException when {@code /proc} does not show them
+   * @throws IOException if they are not found in {@code /proc}
    */
   default KeeperHandoverState handed(long lastBody) throws IOException {
     Map<Integer, String> ours = pipes("self");
@@ -116,7 +116,7 @@ sealed interface KeeperProcess {
     return false;
   }
 
-  /** Started by this program. */
+  /** A keeper started by this daemon. */
   record Started(Process process) implements KeeperProcess {
     @Override
     public long pid() {
@@ -154,7 +154,7 @@ sealed interface KeeperProcess {
     }
   }
 
-  /** Left behind by the program whose place this one has taken: a child of this process as well. */
+  /** A keeper inherited across an exec, and therefore still a child of this process. */
   record Adopted(
       KeeperHandoverState as,
       OutputStream toKeeper,
@@ -163,15 +163,15 @@ sealed interface KeeperProcess {
       CompletableFuture<?> onExit)
       implements KeeperProcess {
     /**
-     * Opens its pipes.
+     * Reopens the inherited pipes.
      *
-     * @throws IOException when they are not there
+     * @throws IOException if a descriptor is not open
      */
     static Adopted of(KeeperHandoverState as) throws IOException {
       FileOutputStream to = new FileOutputStream("/proc/self/fd/" + as.toKeeper());
       FileInputStream from = new FileInputStream("/proc/self/fd/" + as.fromKeeper());
       FileInputStream complaints = new FileInputStream("/proc/self/fd/" + as.complaints());
-      // Opened anew; the keeper sees the end of its pipe once nobody has the old numbers either.
+      // Close the inherited descriptors, or the keeper would never see EOF on its pipe.
       SystemCalls.close(as.toKeeper());
       SystemCalls.close(as.fromKeeper());
       SystemCalls.close(as.complaints());

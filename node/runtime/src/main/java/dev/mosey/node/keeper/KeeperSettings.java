@@ -6,15 +6,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Settings of a keeper. See {@code mosd.keeper} in {@code reference.conf}.
+ * The keeper's settings; see {@code mosd.keeper} in {@code reference.conf}.
  *
- * @param binary where the native keeper is; empty: looked for
- * @param silenceLimit without a heartbeat for so long, all bodies are killed
- * @param bodiesMax how many bodies run at once at most
- * @param idleWardensMax how many idle wardens are kept for the next bodies
- * @param frameBytesMax the largest command with its environment
- * @param queueBytesMax how much may wait for the keeper to read it
- * @param killPatience how long a warden has to kill its body before it is killed itself
+ * @param binary the path of the native keeper; empty to locate it automatically
+ * @param silenceLimit the time without a heartbeat after which all workloads are killed
+ * @param bodiesMax the maximum number of concurrent workloads
+ * @param idleWardensMax the number of idle wardens kept for reuse
+ * @param frameBytesMax the maximum size of a command with its environment
+ * @param queueBytesMax the maximum size of the requests queued for the keeper
+ * @param killPatience how long a warden may take to kill its workload before it is killed itself
  */
 public record KeeperSettings(
     Optional<Path> binary,
@@ -29,7 +29,7 @@ public record KeeperSettings(
   private static final int FRAME_BYTES_MAX = 4 << 20;
   private static final int QUEUE_BYTES_MAX = 1 << 30;
 
-  /** Reads the section {@code mosd.keeper}; what is wrong in it goes to its problems. */
+  /** Reads {@code mosd.keeper}, and records invalid values as problems of the section. */
   public static KeeperSettings read(ConfigSection section) {
     return new KeeperSettings(
         section.isAuto("path") ? Optional.empty() : Optional.of(Path.of(section.text("path"))),

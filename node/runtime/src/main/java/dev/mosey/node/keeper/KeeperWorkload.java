@@ -3,33 +3,32 @@ package dev.mosey.node.keeper;
 import dev.mosey.node.config.BootClock;
 
 /**
- * A body that a keeper runs. Every method only asks: it returns at once, from any thread, and does
- * nothing once the body has ended.
+ * A handle to a workload that a keeper runs. All methods are thread-safe and asynchronous, and do
+ * nothing once the workload has exited.
  */
 public interface KeeperWorkload {
-  /** How much input may be on its way at first: see {@link #room}. */
+  /** The maximum unconsumed input per stream; see {@link #room}. */
   int INPUT_WINDOW_BYTES = 256 << 10;
 
-  /** Whom a signal reaches. */
+  /** The processes that a signal is sent to. */
   enum Scope {
-    /** The process group of the body's first process, as Ctrl-C would. */
+    /** The main process's process group, as with Ctrl-C. */
     GROUP,
-    /** Everything that the body has started. */
+    /** All processes of the workload. */
     TREE
   }
 
-  /** Its number, unique in the life of the keeper, from 1. */
+  /** Returns the workload ID, which starts at 1 and is unique during the keeper's lifetime. */
   long id();
 
   /**
-   * Extends (or shortens) the lease. A lapsed one stays lapsed.
+   * Extends or shortens the lease. An expired lease cannot be renewed.
    *
-   * @param bootMillis the moment on {@link BootClock} in milliseconds at which the body must be
-   *     gone
+   * @param bootMillis the time on {@link BootClock} at which the workload is killed
    */
   void leaseUntil(long bootMillis);
 
-  /** From now on it needs no lease. */
+  /** Lets the workload run without a lease. */
   void leaseFree();
 
   /**
@@ -40,39 +39,38 @@ public interface KeeperWorkload {
   void signal(int number, Scope scope);
 
   /**
-   * Stops everything that the body has started, until {@link #thaw}; {@link
-   * WorkloadListener#frozen} tells when it has happened.
+   * Stops all processes of the workload until {@link #thaw}. {@link WorkloadListener#frozen}
+   * confirms that they have stopped.
    */
   void freeze();
 
-  /** Lets everything that the body has started run on. */
+  /** Resumes all processes of the workload. */
   void thaw();
 
-  /** Kills everything that the body has started. */
+  /** Kills all processes of the workload. */
   void kill();
 
-  /** Lets so many more bytes of stdout and stderr together come. */
+  /** Grants credit for more output, shared by stdout and stderr. */
   void grantOutput(int bytes);
 
-  /** Lets so many more bytes of control output come. */
+  /** Grants credit for more output on the control channel. */
   void grantControl(int bytes);
 
   /**
-   * How many bytes {@link #write} takes now: the window less what the body has not taken yet. It
-   * grows before {@link WorkloadListener#room} is called.
+   * Returns how many bytes {@link #write} accepts now: the window minus the unconsumed input. The
+   * value increases before {@link WorkloadListener#room} is called.
    */
   int room(WorkloadStream stream);
 
   /**
-   * Sends bytes to standard input or to the control channel. The array must not be changed
-   * afterwards.
+   * Sends bytes to stdin or the control channel. The array must not be modified afterwards.
    *
-   * @throws IllegalStateException if they are more than there is {@link #room} for
+   * @throws IllegalStateException if the length exceeds {@link #room}
    */
   void write(WorkloadStream stream, byte[] bytes);
 
   /**
-   * Its terminal has another size now; nothing for a body without one.
+   * Resizes the workload's terminal, if it has one.
    *
    * @param rows 0 to 65535
    * @param columns 0 to 65535
@@ -80,8 +78,8 @@ public interface KeeperWorkload {
   void resize(int rows, int columns);
 
   /**
-   * Closes standard input or the control channel, after what was written; or its standard output or
-   * error at once, so that whoever writes there gets SIGPIPE. A terminal stays open.
+   * Closes a stream. Stdin and the control channel close after pending writes. Stdout and stderr
+   * close immediately, so that writers get SIGPIPE. A terminal stays open.
    */
   void end(WorkloadStream stream);
 }

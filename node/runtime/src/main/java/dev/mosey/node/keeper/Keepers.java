@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the best keeper that there is. */
+/** Starts keepers and locates Mosey's native executables. */
 public final class Keepers {
   private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
   private static final String PROGRAMS = "native";
@@ -21,12 +21,12 @@ public final class Keepers {
   private Keepers() {}
 
   /**
-   * Starts the native keeper where there is one, else the one in Java.
+   * Starts the native keeper if it is installed, and the Java keeper otherwise.
    *
-   * @param fence the store id of this node's books: the value of {@code MOSEY_FENCE} in every body
-   * @param onEnd told once, after all its bodies are reported, when the keeper ends for whatever
-   *     reason; the bodies are gone then, and another keeper may be started
-   * @throws KeeperException if a keeper was named but does not start
+   * @param fence this node's store ID, which every workload gets as {@code MOSEY_FENCE}
+   * @param onEnd called once when the keeper exits for any reason, after all its workloads are gone
+   *     and reported; a new keeper may then be started
+   * @throws KeeperException if a configured keeper does not start
    */
   public static Keeper start(KeeperSettings settings, String fence, Consumer<String> onEnd) {
     Optional<Path> binary = find(settings);
@@ -41,9 +41,9 @@ public final class Keepers {
   }
 
   /**
-   * The keeper of the program whose place this one has taken; see {@link #start}.
+   * Takes over the previous daemon's keeper; see {@link #start} for the parameters.
    *
-   * @throws KeeperException if it is not there any more
+   * @throws KeeperException if that keeper is gone
    */
   public static Keeper adopt(
       KeeperHandoverState handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
@@ -51,16 +51,16 @@ public final class Keepers {
   }
 
   /**
-   * The folder of the programs that are no Java: {@code native} beside our own jar ({@code lib/} of
-   * the distribution) or class folder (the build tree).
+   * Returns the directory of the native executables: {@code native} next to this jar (in the
+   * distribution's {@code lib/}) or class directory (in the build tree).
    */
   public static Path programs() {
     return ClassLocation.of(Keepers.class).resolveSibling(PROGRAMS);
   }
 
   /**
-   * A command line that becomes this user and runs a command in its directory, or in / where the
-   * user may not go there. Its environment must be that user's too.
+   * Returns a command line that runs a command as the given user, in the given directory or, if the
+   * user cannot enter it, in /. The caller must supply that user's environment.
    */
   public static List<String> as(Account account, String directory, List<String> command) {
     List<String> line = new ArrayList<>();
@@ -74,15 +74,14 @@ public final class Keepers {
     return line;
   }
 
-  /** What opens sessions for users where the machine has them (PAM). */
+  /** Returns the helper that opens PAM sessions, if it is installed. */
   static Optional<Path> sessions() {
     return Optional.of(programs().resolve(SESSION)).filter(Files::isExecutable);
   }
 
   /**
-   * Where the native keeper is: what the system property {@value #PATH_PROPERTY} or the settings
-   * name, else {@code native/mosd-keeper} beside our own jar ({@code lib/} of the distribution) or
-   * class folder (the build tree).
+   * Returns the path of the native keeper: from the system property {@value #PATH_PROPERTY}, else
+   * from the settings, else in {@link #programs}.
    */
   static Optional<Path> find(KeeperSettings settings) {
     Optional<Path> named =

@@ -23,25 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The daemon's side of {@code mosd-keeper}, whose source describes the frames.
+ * The daemon's client for {@code mosd-keeper}, whose source documents the protocol.
  *
- * <p>Three threads: one writes what callers have put into a queue (so that nobody ever waits for
- * the pipe), one reads and calls back, one passes the keeper's complaints to the log. When the
- * keeper ends, its wardens kill what they run; it is made sure of by {@link OrphanSweep} before the
- * bodies are reported as lost.
+ * <p>It uses three threads: one writes queued frames, so that callers never block on the pipe; one
+ * reads frames and calls the listeners; and one logs the keeper's stderr. When the keeper exits,
+ * its wardens kill their workloads, and {@link OrphanSweep} confirms this before they are reported
+ * as lost.
  *
- * <p>The keeper watches the daemon by its heartbeats, and the daemon the keeper by the answers: one
- * that answers none (it was stopped, say) could not enforce a lease, and is killed.
+ * <p>Heartbeats monitor both sides. A keeper that stops answering them cannot enforce leases, so
+ * the daemon kills it.
  */
 final class NativeKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(NativeKeeper.class);
   private static final long START_SECONDS_MAX = 10;
   private static final long END_SECONDS_MAX = 20;
 
-  /** Fewer may be unanswered only because this daemon itself did not get to read. */
+  /**
+   * Up to this many heartbeats may be unanswered merely because the daemon's reader was delayed.
+   */
   private static final long UNANSWERED_HEARTBEATS_MIN = 4;
 
-  /** More within the silence limit prove no more, and each wakes three threads and the keeper. */
+  /** Limits the heartbeat rate, since each heartbeat wakes three threads and the keeper. */
   private static final int HEARTBEATS = 10;
 
   private final KeeperSettings settings;
@@ -55,20 +57,20 @@ final class NativeKeeper implements Keeper {
   private final AtomicBoolean closing = new AtomicBoolean();
   private final Thread reader;
 
-  /** It was another program's before, and has not heard of this one. */
+  /** True if the keeper was inherited and has not yet received this daemon's HELLO. */
   private boolean toBeGreeted;
 
-  /** What that program has left, or null. */
+  /** The state from the previous daemon, or null. */
   private KeeperHandoverState before;
 
-  /** The next program takes it over: its pipes stay open. */
+  /** True once a handover has begun, after which the pipes must stay open. */
   private volatile boolean handing;
 
   private final Object queueLock = new Object();
   private Frames queue = new Frames();
   private boolean ended;
 
-  /** What is asked when all is handed over already: the next program passes it on. */
+  /** Requests made after the handover began, which the next daemon sends. */
   private final Frames unsaid = new Frames();
 
   private final AtomicLong heartbeatsUnanswered = new AtomicLong();
@@ -86,16 +88,16 @@ final class NativeKeeper implements Keeper {
   }
 
   /**
-   * Starts the keeper and waits until it has answered.
+   * Starts the keeper and waits for its WELCOME.
    *
-   * @throws KeeperException if it can't be started or does not answer
+   * @throws KeeperException if the keeper cannot be started or does not respond
    */
   static NativeKeeper start(
       Path binary, KeeperSettings settings, String fence, Consumer<String> onEnd) {
     NativeKeeper keeper;
     try {
       ProcessBuilder builder = new ProcessBuilder(List.of(binary.toString()));
-      // So that a sweep also finds a keeper that was stopped, with all that hangs below it.
+      // Lets an orphan sweep find a stopped keeper and all its descendants.
       builder.environment().put(OrphanSweep.VARIABLE, fence);
       KeeperProcess.Started process = new KeeperProcess.Started(builder.start());
       keeper = new NativeKeeper(settings, fence, onEnd, process);
@@ -108,9 +110,9 @@ final class NativeKeeper implements Keeper {
   }
 
   /**
-   * Takes over the keeper of the program before this one. It says nothing until {@link #goOn}.
+   * Takes over the previous daemon's keeper, which sends nothing until {@link #goOn}.
    *
-   * @throws KeeperException if it is not there any more
+   * @throws KeeperException if that keeper is gone
    */
   static NativeKeeper adopt(
       KeeperHandoverState handed, KeeperSettings settings, String fence, Consumer<String> onEnd) {
@@ -172,7 +174,7 @@ final class NativeKeeper implements Keeper {
       }
       queue.handOver(patience.toMillis());
       handing = true;
-      ended = true; // the writer sends what is left, this last
+      ended = true; // The writer drains the queue, which ends with HAND_OVER.
       queueLock.notifyAll();
     }
     try {
@@ -217,7 +219,7 @@ final class NativeKeeper implements Keeper {
     return Thread.ofPlatform().daemon().name(name).unstarted(task);
   }
 
-  /** The keeper's process id. */
+  /** Returns the keeper's PID. */
   long pid() {
     return process.pid();
   }
@@ -227,7 +229,7 @@ final class NativeKeeper implements Keeper {
     return Supervision.STRONG;
   }
 
-  // ---- what callers ask ----
+  // ---- requests ----
 
   @Override
   public KeeperWorkload spawn(WorkloadSpec spec, WorkloadListener listener) {
@@ -257,7 +259,7 @@ final class NativeKeeper implements Keeper {
     return body;
   }
 
-  /** Adds frames to the queue. A keeper that leaves too many of them unread is killed. */
+  /** Queues frames for the keeper, and kills the keeper if the queue grows too large. */
   void send(Consumer<Frames> frames) {
     synchronized (queueLock) {
       if (handing) {
@@ -286,7 +288,7 @@ final class NativeKeeper implements Keeper {
     boolean stoodStill = now - beatNanos > limit / 2;
     beatNanos = now;
     if (stoodStill) {
-      // Nobody was asked meanwhile, and the keeper may have stood still with this daemon.
+      // No heartbeats were sent during the stall, which may also have affected the keeper.
       heartbeatsUnanswered.set(0);
       answeredNanos = now;
     }
@@ -322,7 +324,7 @@ final class NativeKeeper implements Keeper {
     }
     closing.set(true);
     synchronized (queueLock) {
-      ended = true; // the writer sends what is left, then closes the pipe: that ends the keeper
+      ended = true; // The writer drains the queue and closes the pipe, so the keeper exits.
       queueLock.notifyAll();
     }
     if (Thread.currentThread() == reader) {
@@ -368,7 +370,8 @@ final class NativeKeeper implements Keeper {
         spare = full;
       }
     } catch (IOException e) {
-      LOG.debug("event=keeper-pipe-closed reason=\"{}\"", e.getMessage()); // the reader reports it
+      // The reader reports the exit.
+      LOG.debug("event=keeper-pipe-closed reason=\"{}\"", e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -407,7 +410,7 @@ final class NativeKeeper implements Keeper {
     } catch (IOException e) {
       LOG.debug("event=keeper-pipe-closed reason=\"{}\"", e.getMessage());
     } catch (RuntimeException e) {
-      // Of a process that has ended, Java's reaper reads the last bytes as well: half frames then.
+      // After an exit, the JDK's process reaper also drains the pipe, which can split frames.
       if (process.isAlive() && !closing.get()) {
         LOG.error("event=keeper-garbled", e);
       }
@@ -472,7 +475,9 @@ final class NativeKeeper implements Keeper {
     }
   }
 
-  /** Whether it is a body of the program before that was of no use to this one. */
+  /**
+   * Returns true if a previous daemon started the workload, in which case it may have no listener.
+   */
   private boolean isOfBefore(long id) {
     return process instanceof KeeperProcess.Adopted adopted && id <= adopted.as().lastBody();
   }
@@ -486,7 +491,7 @@ final class NativeKeeper implements Keeper {
       ended = true;
       queueLock.notifyAll();
     }
-    // Its end is what makes the wardens kill; one that only closed its pipe must not live on.
+    // The wardens kill their workloads when the keeper exits, so make sure that it does.
     closeQuietly(process.toKeeper());
     if (!process.onExit().isDone()) {
       awaitExit();

@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A body under the native keeper: turns asks into frames, and frames into callbacks. */
+/**
+ * A workload of the native keeper. Translates method calls into frames, and frames into listener
+ * callbacks.
+ */
 final class NativeKeeperWorkload implements KeeperWorkload {
   private static final Logger LOG = LoggerFactory.getLogger(NativeKeeperWorkload.class);
 
@@ -117,17 +120,16 @@ final class NativeKeeperWorkload implements KeeperWorkload {
     keeper.send(frames -> frames.streamEnd(id, stream));
   }
 
-  /** Calls back for a frame from the keeper. */
+  /** Passes a frame from the keeper to the listener. */
   void tell(byte type, ByteBuffer payload) {
     try {
       callBack(type, payload);
     } catch (RuntimeException e) {
-      // One listener's fault must not take the other bodies' callbacks with it.
+      // A bug in one listener must not stop the callbacks of other workloads.
       LOG.error("event=listener-failed body={}", id, e);
     }
   }
 
-  /** Reports it as lost for this reason. */
   void lost(String reason) {
     try {
       listener.lost(this, reason);
@@ -173,7 +175,7 @@ final class NativeKeeperWorkload implements KeeperWorkload {
     }
   }
 
-  /** A keeper that was started by an older version says less. */
+  /** Decodes an EXITED frame. A keeper of an older version omits the last two fields. */
   private static WorkloadExit exit(ByteBuffer payload) {
     WorkloadExit told =
         new WorkloadExit(
@@ -194,7 +196,7 @@ final class NativeKeeperWorkload implements KeeperWorkload {
         : told;
   }
 
-  /** How much of its standard input is on its way, by what it would take. */
+  /** Restores the free space in the stdin window after a handover. */
   void stdinRoom(int room) {
     stdinRoom.set(room);
   }

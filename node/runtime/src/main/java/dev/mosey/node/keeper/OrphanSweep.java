@@ -11,50 +11,53 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The last line of the promise that nothing survives its daemon: finds what an earlier daemon of
- * the same books has left (it takes a kill -9 of daemon, keeper and wardens at once) and kills it.
- * A daemon sweeps before it is ready.
+ * Kills processes left behind by an earlier daemon of the same data directory. This is the last
+ * safeguard against workloads that outlive their daemon, needed if the daemon, keeper and wardens
+ * are all killed at once. A daemon sweeps before it becomes ready.
  *
- * <p>Found are the processes whose environment carries the fence, and all that descends from them;
- * they are stopped first, so that none of them forks away. Not found is what both detached itself
- * and dropped its environment.
+ * <p>The sweep finds processes with the fence variable in their environment, and their descendants,
+ * and stops them first so that none escapes by forking. It misses a process that has both detached
+ * and cleared its environment.
  */
 public final class OrphanSweep {
-  /** The variable that every body carries; its value names the data directory. */
+  /** The environment variable of every workload whose value identifies the data directory. */
   public static final String VARIABLE = "MOSEY_FENCE";
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  /** A hunt that finds something ends it; this many in a row mean that somebody starts new ones. */
+  /**
+   * Each round kills all that it finds, so this many rounds mean that something keeps starting
+   * processes.
+   */
   private static final int HUNTS_MAX = 100;
 
   private OrphanSweep() {}
 
   /**
-   * What a sweep found.
+   * The result of a sweep.
    *
-   * @param found what was there, by process id
-   * @param left those of them that could not be killed within ten seconds
+   * @param found the processes found, sorted by PID
+   * @param left those that could not be killed within ten seconds
    */
   public record Result(List<Survivor> found, List<Survivor> left) {}
 
   /**
-   * A process that should not have been there.
+   * An orphaned process.
    *
-   * @param pid its process id
-   * @param command its command line, at most 200 characters
+   * @param pid the process ID
+   * @param command the command line, truncated to 200 characters
    */
   public record Survivor(long pid, String command) {}
 
-  /** Kills all that carries this fence, but not this process and those above it. */
+  /** Kills all processes with this fence, except the current process and its ancestors. */
   public static Result sweep(String fence) {
     return sweep(VARIABLE, fence, true);
   }
 
   /**
-   * The same for another variable.
+   * Kills all processes with the given environment variable.
    *
-   * @param thorough whether to look, for some 30 ms more, for what lives too shortly to be seen
+   * @param thorough true to spend about 30 ms more searching for very short-lived processes
    */
   static Result sweep(String variable, String value, boolean thorough) {
     Set<Long> spared = ProcessTable.selfAndAncestors();
@@ -81,7 +84,7 @@ public final class OrphanSweep {
         found.values().stream().filter(s -> left.contains(s.pid())).toList());
   }
 
-  /** Those that carry the variable with this value, and their descendants. */
+  /** Returns the processes whose variable has this value, and their descendants. */
   static Map<Long, ProcessTable.Entry> select(
       ProcessTable table, String variable, String value, Set<Long> spared) {
     Set<Long> roots = table.marked(variable, value);
@@ -98,7 +101,7 @@ public final class OrphanSweep {
       String text = line.replace('\0', ' ').strip();
       return new Survivor(pid, text.length() > 200 ? text.substring(0, 200) : text);
     } catch (IOException e) {
-      return new Survivor(pid, ""); // it has ended meanwhile
+      return new Survivor(pid, ""); // The process has exited.
     }
   }
 }

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Puts another program in this one's place: the same process, with its number, its parent, its
- * standard streams and its children, the keeper among them.
+ * Replaces the daemon with another program through {@code execv}. The process keeps its PID,
+ * parent, standard streams and children, including the keeper.
  */
 public final class ProcessExec {
   private static final int FIRST_AFTER_STANDARD = 3;
@@ -13,12 +13,12 @@ public final class ProcessExec {
   private ProcessExec() {}
 
   /**
-   * Does it. Everything that this program has open is closed, but for its standard streams and the
-   * pipes of a keeper that was handed over.
+   * Executes the command, closing all descriptors except the standard streams and the keeper's
+   * pipes.
    *
-   * @param command the program's file, and its arguments
-   * @param handed the keeper, or null
-   * @throws IllegalStateException when the operating system refuses
+   * @param command the executable's path and its arguments
+   * @param handed the keeper's handover state, or null
+   * @throws IllegalStateException if the exec fails
    */
   public static void by(List<String> command, KeeperHandoverState handed) {
     int next = FIRST_AFTER_STANDARD;

@@ -17,31 +17,33 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/** A picture of the machine's processes, from {@code /proc}; and ending some of them. */
+/** A snapshot of the machine's processes from {@code /proc}, with methods to stop and kill them. */
 final class ProcessTable {
   private static final Path PROC = Path.of("/proc");
   private static final long PAUSE_NANOS = 500_000;
 
-  /** What /proc counts CPU time in: USER_HZ is 100 on every platform that runs this JVM. */
+  /** The unit of CPU time in /proc. USER_HZ is 100 on every supported platform. */
   private static final long TICK_MICROS = 10_000;
 
   /**
-   * Rounds of stopping before those that can't be stopped (in an uninterruptible call) are left.
+   * Limits the attempts to stop processes, since one in uninterruptible sleep cannot be stopped.
    */
   private static final int FREEZE_ROUNDS_MAX = 64;
 
-  /** How often, and how far back, the newest processes are looked at: some 30 ms in all. */
+  /** How often the newest PIDs are scanned, which takes about 30 ms in total. */
   private static final int LOOKS_AT_NEWEST = 100;
 
   private static final int NEWEST = 24;
 
-  /** So many pictures in a row without any: one alone may miss what changes while it is taken. */
+  /**
+   * Several consecutive scans must be empty, because one can miss a process that forks meanwhile.
+   */
   private static final int LOOKS_IN_VAIN = 3;
 
-  /** For so many pauses, half a second in all, a process may be on its way into a program. */
+  /** How often to retry reading the environment of a process in execve: half a second in total. */
   private static final int LOOKS_AT_EXEC = 1000;
 
-  /** Fields of {@code /proc/PID/stat}, counted from the one after the name. */
+  /** Field indices in {@code /proc/PID/stat}, counted from the field after the name. */
   private static final int STAT_MEMORY = 20;
 
   private static final int STAT_ENVIRONMENT = 47;
@@ -49,7 +51,7 @@ final class ProcessTable {
   /**
    * One process.
    *
-   * @param state letter of its state, as in {@code ps}
+   * @param state the state letter, as in {@code ps}
    */
   record Entry(long pid, long parent, char state) {
     boolean isDead() {
@@ -61,7 +63,7 @@ final class ProcessTable {
     }
   }
 
-  /** No user has this number. */
+  /** A uid that no user has. */
   static final int NOBODY = -1;
 
   private final Map<Long, Entry> entries;
@@ -85,7 +87,7 @@ final class ProcessTable {
   private static Optional<Entry> entry(Path directory) {
     try {
       String text = Files.readString(directory.resolve("stat"), StandardCharsets.ISO_8859_1);
-      // "PID (NAME) STATE PARENT ...", where the name may hold anything, brackets too.
+      // The format is "PID (NAME) STATE PARENT ...", and the name may contain parentheses.
       int name = text.lastIndexOf(')');
       int parent = name + 4;
       return Optional.of(
@@ -94,11 +96,11 @@ final class ProcessTable {
               Long.parseLong(text.substring(parent, text.indexOf(' ', parent))),
               text.charAt(name + 2)));
     } catch (IOException | IndexOutOfBoundsException | NumberFormatException e) {
-      return Optional.empty(); // it has ended meanwhile
+      return Optional.empty(); // The process has exited.
     }
   }
 
-  /** Those whose environment at their start has this variable with this value; not the dead. */
+  /** Returns the live processes whose initial environment has this variable and value. */
   Set<Long> marked(String variable, String value) {
     String wanted = variable + "=" + value;
     Set<Long> found = new HashSet<>();
@@ -110,7 +112,7 @@ final class ProcessTable {
     return found;
   }
 
-  /** Whether this line is in the environment that the process was started with. */
+  /** Returns true if the process's initial environment contains the {@code NAME=value} entry. */
   private static boolean carries(long pid, String wanted) {
     try {
       Path path = PROC.resolve(Long.toString(pid)).resolve("environ");
@@ -128,14 +130,11 @@ final class ProcessTable {
       }
       return false;
     } catch (IOException e) {
-      return false; // it has ended, or is somebody else's, whom we could not end anyway
+      return false; // Exited, or another user's process, which we could not kill anyway.
     }
   }
 
-  /**
-   * Whether it has an environment, or is about to get one, though none could be read: it is just
-   * becoming another program.
-   */
+  /** Returns true if the process's environment read as empty only because it was in execve. */
   private static boolean isInExec(long pid) throws IOException {
     String[] fields = statistics(pid);
     String end = fields[STAT_ENVIRONMENT + 1];
@@ -143,7 +142,9 @@ final class ProcessTable {
     return !fields[STAT_MEMORY].equals("0") && !empty;
   }
 
-  /** The fields of its {@code stat} after the name, which may hold anything. */
+  /**
+   * Returns the fields of {@code /proc/PID/stat} after the name, which may contain any character.
+   */
   private static String[] statistics(long pid) throws IOException {
     Path path = PROC.resolve(Long.toString(pid)).resolve("stat");
     String stat = Files.readString(path, StandardCharsets.ISO_8859_1);
@@ -151,10 +152,10 @@ final class ProcessTable {
   }
 
   /**
-   * Stops what carries the variable and is so short-lived that no picture shows it: such a chain is
-   * always among the newest processes, so only those are looked at, quickly and often.
+   * Stops marked processes that are too short-lived to appear in a snapshot. A fork-and-exit chain
+   * always has one of the newest PIDs, so only those are scanned, in a tight loop.
    *
-   * @return whether there was one; it is stopped and will be in the next picture
+   * @return true if a process was stopped; it will appear in the next snapshot
    */
   static boolean stopNewest(String variable, String value, Set<Long> spared) {
     String wanted = variable + "=" + value;
@@ -170,7 +171,7 @@ final class ProcessTable {
     return stopped;
   }
 
-  /** The process id that was given out last. */
+  /** Returns the most recently allocated PID. */
   private static long newest() {
     try {
       String text = Files.readString(PROC.resolve("loadavg"), StandardCharsets.US_ASCII).strip();
@@ -180,13 +181,13 @@ final class ProcessTable {
     }
   }
 
-  /** The parent of a process; 0 when it is not there. */
+  /** Returns the parent's PID, or 0 if the process is not in the snapshot. */
   long parent(long pid) {
     Entry entry = entries.get(pid);
     return entry == null ? 0 : entry.parent();
   }
 
-  /** These with all that descends from them, without the dead. */
+  /** Returns the roots and their descendants, excluding dead processes. */
   Map<Long, Entry> withDescendants(Set<Long> roots) {
     Map<Long, Boolean> chosen = new HashMap<>();
     roots.forEach(root -> chosen.put(root, true));
@@ -204,14 +205,14 @@ final class ProcessTable {
     if (before != null) {
       return before;
     }
-    known.put(pid, false); // ends a circle, which a picture of something that moves may show
+    known.put(pid, false); // Breaks cycles, which a non-atomic snapshot can contain.
     Entry entry = entries.get(pid);
     boolean below = entry != null && isBelow(entry.parent(), known);
     known.put(pid, below);
     return below;
   }
 
-  /** What these processes use; those that have ended meanwhile use nothing. */
+  /** Sums the resource usage of the processes, skipping any that have exited. */
   static WorkloadUsage usage(Set<Long> pids) {
     long ticks = 0;
     long kilobytes = 0;
@@ -222,7 +223,7 @@ final class ProcessTable {
         String[] fields = statistics(pid);
         for (int i = 11; i <= 14; i++) {
           ticks += Long.parseLong(fields[i]);
-        } // own, then children's
+        } // The fields above are utime, stime, cutime and cstime.
         for (String line :
             Files.readAllLines(directory.resolve("status"), StandardCharsets.ISO_8859_1)) {
           if (line.startsWith("VmRSS:")) {
@@ -231,13 +232,13 @@ final class ProcessTable {
         }
         count++;
       } catch (IOException | IndexOutOfBoundsException | NumberFormatException e) {
-        // It has ended.
+        // The process has exited.
       }
     }
     return new WorkloadUsage(ticks * TICK_MICROS, kilobytes << 10, count);
   }
 
-  /** The number of the user who runs it; {@link #NOBODY} when it has ended. */
+  /** Returns the process's real uid, or {@link #NOBODY} if it has exited. */
   static int user(long pid) {
     try {
       Path status = PROC.resolve(Long.toString(pid)).resolve("status");
@@ -247,12 +248,11 @@ final class ProcessTable {
         }
       }
     } catch (IOException ended) {
-      // As told.
+      // The process has exited.
     }
     return NOBODY;
   }
 
-  /** This process and its ancestors. */
   static Set<Long> selfAndAncestors() {
     Set<Long> line = new HashSet<>();
     for (Optional<ProcessHandle> process = Optional.of(ProcessHandle.current());
@@ -264,11 +264,11 @@ final class ProcessTable {
   }
 
   /**
-   * Stops all processes that the selection names, until a look finds none of them awake: what is
-   * stopped does not fork, so this comes to an end even against a program that forks without pause.
+   * Stops the selected processes until a scan finds none running. Stopped processes cannot fork, so
+   * this converges even for a program that forks continuously.
    *
-   * @param selection what to stop, of a fresh picture
-   * @return them, as last seen
+   * @param selection applied to a new snapshot in each round
+   * @return the processes selected in the last round
    */
   static Map<Long, Entry> freeze(Selection selection) {
     Map<Long, Entry> selected = Map.of();
@@ -287,10 +287,10 @@ final class ProcessTable {
   }
 
   /**
-   * Freezes and kills until none is left.
+   * Stops and kills the selected processes until none is left.
    *
-   * @param patience after this it gives up on those that can't be killed
-   * @return whether all are gone
+   * @param patience how long to keep trying
+   * @return true if all are gone
    */
   static boolean end(Selection selection, Duration patience) {
     long started = System.nanoTime();
@@ -309,9 +309,9 @@ final class ProcessTable {
     }
   }
 
-  /** Chooses processes of a picture. */
+  /** Selects processes from a snapshot. */
   interface Selection {
-    /** The chosen ones; none of them dead. */
+    /** Returns the selected live processes by PID. */
     Map<Long, Entry> of(ProcessTable table);
   }
 }

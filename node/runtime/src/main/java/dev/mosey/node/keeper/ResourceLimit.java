@@ -1,22 +1,22 @@
 package dev.mosey.node.keeper;
 
-/** Limits of the kernel that a body can be given; see {@code setrlimit(2)}. */
+/** The kernel resource limits that can be set for a workload; see {@code setrlimit(2)}. */
 public enum ResourceLimit {
-  /** Seconds of CPU time of one process. */
+  /** CPU time per process. */
   CPU_SECONDS(0),
-  /** Size in bytes of a file that it writes. */
+  /** The maximum size of a written file. */
   FILE_BYTES(1),
-  /** Data segment in bytes. */
+  /** The size of the data segment. */
   DATA_BYTES(2),
-  /** Stack in bytes. */
+  /** The size of the stack. */
   STACK_BYTES(3),
-  /** Core file in bytes. */
+  /** The size of a core dump. */
   CORE_BYTES(4),
-  /** Processes and threads of the user, all of them together. */
+  /** The user's total number of processes and threads. */
   PROCESSES(6),
-  /** Open descriptors of one process. */
+  /** Open file descriptors per process. */
   OPEN_FILES(7),
-  /** Address space in bytes of one process. */
+  /** Virtual memory per process. */
   ADDRESS_SPACE_BYTES(9);
 
   private final int number;
@@ -25,7 +25,7 @@ public enum ResourceLimit {
     this.number = number;
   }
 
-  /** The number of {@code RLIMIT_...} on Linux. */
+  /** Returns the value of the Linux {@code RLIMIT_*} constant. */
   int number() {
     return number;
   }

@@ -1,35 +1,35 @@
 package dev.mosey.node.keeper;
 
 /**
- * Why a body was not started.
+ * Describes why a workload could not be started.
  *
- * @param reason what stood in the way
- * @param errno the kernel's error number, 0 if there is none
- * @param text the same in words
+ * @param reason the kind of failure
+ * @param errno the error number, or 0 if there is none
+ * @param text the error message
  */
 public record StartFailure(Reason reason, int errno, String text) {
   private static final int ENOENT = 2;
   private static final int ENOTDIR = 20;
 
-  /** What stood in the way of a start. */
+  /** The kind of start failure. */
   public enum Reason {
-    /** As many bodies as allowed are running. */
+    /** The maximum number of workloads is already running. */
     FULL(1),
-    /** The machine had no process or descriptors left. */
+    /** The machine has run out of processes or file descriptors. */
     NO_PROCESS(2),
-    /** The working directory can't be entered. */
+    /** The working directory cannot be entered. */
     DIRECTORY(3),
-    /** The input file can't be opened. */
+    /** The stdin file cannot be opened. */
     INPUT(4),
-    /** A limit can't be set. */
+    /** A resource limit cannot be set. */
     LIMIT(5),
-    /** There is no such program. */
+    /** The program does not exist. */
     NOT_FOUND(6),
-    /** There is such a file, but it can't be executed. */
+    /** The program exists but cannot be executed. */
     NOT_EXECUTABLE(6),
-    /** Its lease had lapsed already. */
+    /** The lease expired before the start. */
     LEASE(7),
-    /** The keeper can't become its user. */
+    /** The keeper cannot switch to the job's user. */
     USER(8);
 
     private final int stage;
@@ -39,7 +39,7 @@ public record StartFailure(Reason reason, int errno, String text) {
     }
   }
 
-  /** From what the native keeper reports. */
+  /** Converts the fields of a REFUSED frame. */
   static StartFailure of(int stage, int errno, String text) {
     if (stage == Reason.NOT_FOUND.stage) {
       return new StartFailure(
@@ -56,7 +56,7 @@ public record StartFailure(Reason reason, int errno, String text) {
         "mosd-keeper reported a start failure at unknown stage " + stage);
   }
 
-  /** What a shell would report: 127 not found, 126 not executable, otherwise Mosey's own 125. */
+  /** Returns a shell-style status: 127 if not found, 126 if not executable, and 125 otherwise. */
   public int shellStatus() {
     return switch (reason) {
       case NOT_FOUND -> 127;
@@ -65,7 +65,7 @@ public record StartFailure(Reason reason, int errno, String text) {
     };
   }
 
-  /** Whether the same start may work later, here or elsewhere, without anybody mending anything. */
+  /** Returns true if a retry on this or another node may succeed without intervention. */
   public boolean isTransient() {
     return reason == Reason.FULL || reason == Reason.NO_PROCESS || reason == Reason.LEASE;
   }

@@ -9,7 +9,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.util.List;
 
-/** The few calls of the C library that Java has no words for. */
+/** Wraps the C library functions that have no Java equivalent. */
 final class SystemCalls {
   static final int SIGKILL = 9;
   static final int SIGCONT = 18;
@@ -31,7 +31,7 @@ final class SystemCalls {
 
   private SystemCalls() {}
 
-  @SuppressWarnings("restricted") // two fixed signatures, checked by the tests
+  @SuppressWarnings("restricted") // The signatures are fixed and covered by tests.
   private static MethodHandle function(String name, MemoryLayout... arguments) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
@@ -39,16 +39,19 @@ final class SystemCalls {
         FunctionDescriptor.of(ValueLayout.JAVA_INT, arguments));
   }
 
-  /** Sends a signal to a process, or to a group if negative; false if it could not be sent. */
+  /**
+   * Sends a signal to a process, or to a process group if the PID is negative. Returns false on
+   * failure.
+   */
   static boolean kill(long pid, int number) {
-    // 0 and -1 would reach our own group and everybody.
+    // PID 0 would signal the daemon's own group, and -1 every process.
     if (pid == 0 || pid == -1) {
       throw new IllegalArgumentException("invalid PID " + pid);
     }
     return call(() -> (int) KILL.invokeExact((int) pid, number)) == 0;
   }
 
-  /** Makes a named pipe that only its owner can open; false if it could not be made. */
+  /** Creates a named pipe that only its owner can open. Returns false on failure. */
   static boolean makeFifo(String path) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment name = arena.allocateFrom(path);
@@ -56,22 +59,22 @@ final class SystemCalls {
     }
   }
 
-  /** A second number for an open file, which a program that takes this one's place has as well. */
+  /** Duplicates a descriptor. The duplicate stays open across an exec. */
   static int duplicate(int descriptor) {
     return call(() -> (int) DUP.invokeExact(descriptor));
   }
 
-  /** Closes a number that {@link #duplicate} gave. */
+  /** Closes a descriptor returned by {@link #duplicate}. */
   static void close(int descriptor) {
     call(() -> (int) CLOSE.invokeExact(descriptor));
   }
 
-  /** Waits until a child has ended; false when it is none of this process. */
+  /** Waits for a child to exit. Returns false if the process is not a child of this one. */
   static boolean waitFor(long child) {
     return call(() -> (int) WAIT.invokeExact((int) child, MemorySegment.NULL, 0)) == child;
   }
 
-  /** The files of these numbers are closed when another program takes this one's place. */
+  /** Sets close-on-exec on an inclusive range of descriptors. */
   static void closeOnReplacement(int from, int to) {
     if (from > to) {
       return;
@@ -81,7 +84,7 @@ final class SystemCalls {
     }
   }
 
-  /** Another program takes this one's place; returns only when it can't. */
+  /** Calls {@code execv}, and returns only on failure. */
   static void execute(List<String> command) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment arguments = arena.allocate(ValueLayout.ADDRESS, command.size() + 1L);

@@ -12,25 +12,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Control groups (version 2) for bodies that ask for memory or for more than a core: the kernel
- * gives them no more memory than that, and their share of the processor.
+ * Manages cgroups (v2) for workloads that request memory or more than one core, so that the kernel
+ * enforces their memory limit and CPU share.
  *
- * <p>They lie in this daemon's own group if that is its alone, as where systemd delegates it. A
- * group with groups in it may have no process, so the daemon itself moves into one of them. Else
- * root makes a group for them at the top. Where neither can be done memory is watched only.
+ * <p>The cgroups are created inside the daemon's own cgroup if no other process uses it, as with
+ * systemd delegation. A cgroup with children cannot contain processes, so the daemon moves itself
+ * into a child. Otherwise a root daemon creates a top-level cgroup. If neither is possible, memory
+ * is only polled.
  *
- * <p>What a daemon has left the next one removes: the kernel removes no group that is in use.
+ * <p>A new daemon removes leftover cgroups, which is safe because the kernel refuses to remove one
+ * in use.
  */
 public final class WorkloadCgroups {
   private static final Logger LOG = LoggerFactory.getLogger(WorkloadCgroups.class);
 
-  /** The group of the daemon, its keeper, and the bodies that ask for nothing. */
+  /** The cgroup of the daemon, its keeper, and workloads without a resource request. */
   private static final String DAEMON = "mosd";
 
   private static final String PROCESSES = "cgroup.procs";
   private static final String WEIGHT = "cpu.weight";
 
-  /** What the kernel gives a group of which nobody says more. */
+  /** The kernel's default {@code cpu.weight}. */
   private static final long WEIGHT_OF_CORE = 100;
 
   private static final long WEIGHT_MOST = 10_000;
@@ -45,17 +47,17 @@ public final class WorkloadCgroups {
     this.why = why;
   }
 
-  /** None, for this reason: memory is watched. */
+  /** Returns an instance that creates no cgroups, for the given reason. */
   public static WorkloadCgroups none(String why) {
     return new WorkloadCgroups(null, why);
   }
 
   /**
-   * Those of this daemon; to be called before it has started anything, or after it has taken the
-   * place of another.
+   * Sets up this daemon's cgroups. Call before starting any workload, or after taking over from
+   * another daemon.
    *
-   * @param node its name
-   * @param nice how much lower the priority of bodies is than that of others
+   * @param node the node's name
+   * @param nice the nice value of workloads
    */
   public static WorkloadCgroups open(String node, int nice) {
     Set<Long> own =
@@ -72,7 +74,7 @@ public final class WorkloadCgroups {
     }
     try {
       Path here = groupIn(top, membership);
-      // That at the real top, not that of a container, has no type: there is only one like it.
+      // Only the true root cgroup has no cgroup.type file; a container's root has one.
       boolean atTop = here.equals(top) && !Files.exists(top.resolve("cgroup.type"));
       if (!atTop && isOnly(here, own)) {
         return within(here, own);
@@ -91,7 +93,7 @@ public final class WorkloadCgroups {
     }
   }
 
-  /** The group of this process. */
+  /** Returns this process's cgroup directory. */
   private static Path groupIn(Path top, Path membership) throws IOException {
     for (String line : Files.readAllLines(membership)) {
       if (line.startsWith("0::/")) {
@@ -108,7 +110,7 @@ public final class WorkloadCgroups {
   }
 
   private static WorkloadCgroups within(Path here, Set<Long> own) throws IOException {
-    boolean moved = here.endsWith(DAEMON); // by the daemon whose place this one has taken
+    boolean moved = here.endsWith(DAEMON); // By the previous daemon.
     Path base = moved ? here.getParent() : here;
     if (!moved) {
       Files.createDirectories(base.resolve(DAEMON));
@@ -120,7 +122,7 @@ public final class WorkloadCgroups {
     return new WorkloadCgroups(base, null).swept();
   }
 
-  /** The groups in it can have limits from now on. */
+  /** Enables the memory and CPU controllers for the cgroup's children. */
   private static void divide(Path group) throws IOException {
     Files.writeString(group.resolve("cgroup.subtree_control"), "+memory");
     attempt(group.resolve("cgroup.subtree_control"), "+cpu");
@@ -134,16 +136,16 @@ public final class WorkloadCgroups {
     }
   }
 
-  /** Why there are none; null when there are. */
+  /** Returns why cgroups are unavailable, or null if they are in use. */
   public String why() {
     return why;
   }
 
   /**
-   * A group for a body, which is to join it.
+   * Creates a cgroup for a workload to join.
    *
-   * @param name the same for the same body, also after this daemon has been replaced
-   * @return its directory; null where there are none, or it asks for nothing
+   * @param name identifies the workload, also across a daemon handover
+   * @return the cgroup's directory, or null if cgroups are unavailable or the workload needs none
    */
   public synchronized Path make(String name, Resources asked) {
     removeLeft();
@@ -173,7 +175,7 @@ public final class WorkloadCgroups {
     return Math.clamp(Math.round(cores * WEIGHT_OF_CORE), 1, WEIGHT_MOST);
   }
 
-  /** So many bodies run in the daemon's own group, and share what that gets. */
+  /** Scales the CPU weight of the daemon's cgroup to the number of workloads that share it. */
   public synchronized void share(long bodies) {
     if (base != null && bodies != sharing && Files.isDirectory(base.resolve(DAEMON))) {
       sharing = bodies;
@@ -181,12 +183,12 @@ public final class WorkloadCgroups {
     }
   }
 
-  /** The group of a body that this daemon has taken over; null if it has none. */
+  /** Returns the cgroup of an adopted workload, or null if it has none. */
   public Path find(String name) {
     return base != null && Files.isDirectory(base.resolve(name)) ? base.resolve(name) : null;
   }
 
-  /** Whether the kernel has ended the body because it needed more memory than it had asked for. */
+  /** Returns true if the OOM killer has killed a process in the cgroup. */
   public static boolean hasRunOut(Path group) {
     try {
       return Files.readAllLines(group.resolve("memory.events")).stream()
@@ -196,7 +198,7 @@ public final class WorkloadCgroups {
     }
   }
 
-  /** The body has ended. */
+  /** Removes the cgroup of a finished workload. */
   public synchronized void remove(Path group) {
     left.add(group);
     removeLeft();
@@ -208,11 +210,11 @@ public final class WorkloadCgroups {
     }
     left.remove(base.resolve(DAEMON));
     removeLeft();
-    left.clear(); // what is in use is removed by whoever uses it
+    left.clear(); // Cgroups still in use are removed when their workloads finish.
     return this;
   }
 
-  /** The last of its processes may be on its way out still: then it goes the next time. */
+  /** A cgroup whose last process is still exiting is retried on the next call. */
   private void removeLeft() {
     left.removeIf(
         group -> {

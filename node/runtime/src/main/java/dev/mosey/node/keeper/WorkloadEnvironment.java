@@ -11,16 +11,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a body runs and what it was told: for a command that is to look after it.
+ * The directory and environment of a running workload, in which {@code mosq exec} runs its command.
  *
- * @param directory its working directory now
- * @param environment as it was started with it
+ * @param directory the current working directory
+ * @param environment the initial environment
  */
 public record WorkloadEnvironment(Path directory, Map<String, String> environment) {
   /**
-   * Whether a process runs as this user, or has ended.
+   * Returns true if the process runs as the given account or has exited.
    *
-   * @param as null for whoever runs the keeper
+   * @param as the account, or null for the keeper's user
    */
   public static boolean isOf(Account as, long pid) {
     int user = ProcessTable.user(pid);
@@ -29,11 +29,11 @@ public record WorkloadEnvironment(Path directory, Map<String, String> environmen
   }
 
   /**
-   * Those of the body below this program that carries a variable; empty when there is none.
+   * Finds the workload among the daemon's descendants that has the given variable.
    *
-   * @param as whose it must be: anybody can set variables; null for whoever runs the keeper
-   * @param isOnMount whether it runs in a mount of its home's files, which the daemon must not
-   *     touch
+   * @param as the required owner, since any user can set variables; null for the keeper's user
+   * @param isOnMount true if the workload runs in a mount of its home's files, which the daemon
+   *     must not access
    */
   public static Optional<WorkloadEnvironment> of(
       String variable, String value, Account as, boolean isOnMount) {
@@ -69,7 +69,10 @@ public record WorkloadEnvironment(Path directory, Map<String, String> environmen
     }
   }
 
-  /** By its own name, unless that is another one here: it may see other file systems. */
+  /**
+   * Returns the link's target, or the /proc link itself if the target path means something else in
+   * the daemon's mount namespace.
+   */
   private static Path directory(Path link) throws IOException {
     Path name = Files.readSymbolicLink(link);
     return Files.exists(name) && Files.isSameFile(name, link) ? name : link;

@@ -1,16 +1,15 @@
 package dev.mosey.node.keeper;
 
 /**
- * How a body ended. The times and the memory are those of all its processes, 0 where the keeper
- * can't know.
+ * A workload's exit status. Times and memory cover all its processes, and are 0 if unknown.
  *
- * @param signalled whether a signal ended its first process
- * @param value the exit status, 0 to 255, or the number of the signal
- * @param userMicros CPU time in its own code
- * @param systemMicros CPU time in the kernel
- * @param peakRssBytes the largest resident size of one of its processes
- * @param heard bit n - 1 is set when signal n may have come before its first process had ended
- * @param endedWithIt how many programs that it had started still ran, and were ended with it
+ * @param signalled true if a signal terminated the main process
+ * @param value the exit code (0 to 255) or the signal number
+ * @param userMicros the user CPU time
+ * @param systemMicros the system CPU time
+ * @param peakRssBytes the largest RSS of any one process
+ * @param heard bit n - 1 is set if signal n may have been sent before the main process exited
+ * @param endedWithIt the number of programs that were still running at the exit and were killed
  */
 public record WorkloadExit(
     boolean signalled,
@@ -22,18 +21,18 @@ public record WorkloadExit(
     int endedWithIt) {
   private static final long ALL = -1;
 
-  /** From a keeper that knows neither what was heard nor what was left. */
+  /** Creates an exit from a keeper that tracks neither sent signals nor leftover programs. */
   public WorkloadExit(
       boolean signalled, int value, long userMicros, long systemMicros, long peakRssBytes) {
     this(signalled, value, userMicros, systemMicros, peakRssBytes, ALL, 0);
   }
 
-  /** Whether this signal may have had a part in its end. */
+  /** Returns true if the signal may have contributed to the exit. */
   public boolean hasHeard(int signal) {
     return (heard >>> (signal - 1) & 1) == 1;
   }
 
-  /** What a shell would report: the status, or 128 + signal. */
+  /** Returns the status as a shell reports it: the exit code, or 128 plus the signal number. */
   public int shellStatus() {
     return signalled ? 128 + value : value;
   }

@@ -1,47 +1,49 @@
 package dev.mosey.node.keeper;
 
 /**
- * What a keeper tells about one body, in this order: {@link #started}, any number of the middle
- * ones, then {@link #exited} or {@link #lost}; or only {@link #refused}, or only {@link #lost}.
- * After {@code exited} and {@code lost} nothing that the body had started is left, unless {@code
- * lost} says otherwise.
+ * Receives the keeper's events for one workload. The sequence is {@link #started}, any number of
+ * other events, and then {@link #exited} or {@link #lost}; or a single {@link #refused} or {@link
+ * #lost}. After the final event no process of the workload remains, unless the reason for a loss
+ * states otherwise.
  *
- * <p>Called on a thread of the keeper, one call at a time per body; it must not block, and may be
- * called before {@link Keeper#spawn} has returned.
+ * <p>Methods are called on a keeper thread, one at a time per workload, possibly before {@link
+ * Keeper#spawn} returns. They must not block.
  */
 public interface WorkloadListener {
-  /** The program runs. */
+  /** Called when the program has started. */
   void started(KeeperWorkload body, long pid);
 
-  /** It has written to stdout or stderr: in order for each of them. The array is the listener's. */
+  /** Delivers stdout or stderr data, in order per stream. The listener owns the array. */
   void output(KeeperWorkload body, WorkloadStream stream, byte[] bytes);
 
-  /** It has ended, and all its output has been told. */
+  /** Called when the workload has exited and all its output has been delivered. */
   void exited(KeeperWorkload body, WorkloadExit exit);
 
-  /** It was not started. */
+  /** Called if the workload could not be started. */
   void refused(KeeperWorkload body, StartFailure refusal);
 
-  /** Its supervision is gone, and it was killed with it. */
+  /** Called if the workload was killed because its keeper or warden is gone. */
   void lost(KeeperWorkload body, String reason);
 
-  /** Its lease has lapsed and it is being killed. */
+  /** Called when the lease has expired and the workload is being killed. */
   void leaseLapsed(KeeperWorkload body);
 
-  /**
-   * Everything that it has started stands still: the answer to each {@link KeeperWorkload#freeze}.
-   */
+  /** Called once per {@link KeeperWorkload#freeze}, when all processes have stopped. */
   default void frozen(KeeperWorkload body) {}
 
-  /** It has a terminal, and stands still by Ctrl-Z or by itself; its output until then was told. */
+  /**
+   * Called when a workload with a terminal stops, by Ctrl-Z or by itself, after its earlier output.
+   */
   default void stopped(KeeperWorkload body) {}
 
-  /** It has written to the control channel. The array is the listener's. */
+  /** Delivers data from the control channel. The listener owns the array. */
   default void control(KeeperWorkload body, byte[] bytes) {}
 
-  /** It has taken input: {@link KeeperWorkload#room} has grown. */
+  /**
+   * Called when the workload has consumed input, so that {@link KeeperWorkload#room} has increased.
+   */
   default void room(KeeperWorkload body, WorkloadStream stream) {}
 
-  /** What it uses now: the answer to {@link Keeper#requestUsage}. */
+  /** Delivers the current resource usage in response to {@link Keeper#requestUsage}. */
   default void usage(KeeperWorkload body, WorkloadUsage usage) {}
 }

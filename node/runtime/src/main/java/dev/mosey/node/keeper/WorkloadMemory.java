@@ -9,9 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The memory of a body as its machine feels it: pages that its processes share are counted once.
- * The kernel looks at every page for it, so {@link WorkloadUsage} has the sum for each process
- * instead.
+ * Measures a workload's proportional set size (PSS), which counts shared pages once. The kernel has
+ * to walk every page for this, so {@link WorkloadUsage} reports the cheaper sum of RSS values.
  */
 public final class WorkloadMemory {
   private static final Pattern SHARE = Pattern.compile("(?m)^Pss: +([0-9]+) kB");
@@ -19,9 +18,9 @@ public final class WorkloadMemory {
   private WorkloadMemory() {}
 
   /**
-   * How many bytes all of a body use.
+   * Returns the total PSS of a workload in bytes, or 0 if it has exited.
    *
-   * @param pid of its first process; of one that has gone it is 0
+   * @param pid the main process
    */
   public static long of(long pid) {
     ProcessTable table = ProcessTable.read();
@@ -29,7 +28,7 @@ public final class WorkloadMemory {
     if (parent == 0) {
       return 0;
     }
-    // Whoever has lost its parent belongs to the warden, the parent of the first, if there is one.
+    // Orphans are reparented to the warden, so start from the warden if there is one.
     long root = parent == ProcessHandle.current().pid() ? pid : parent;
     long bytes = 0;
     for (long each : table.withDescendants(Set.of(root)).keySet()) {
@@ -44,7 +43,7 @@ public final class WorkloadMemory {
       Matcher found = SHARE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
       return found.find() ? Long.parseLong(found.group(1)) << 10 : 0;
     } catch (IOException gone) {
-      return 0; // or another user's, by a program that changes it
+      return 0; // The process has exited or changed its user.
     }
   }
 }

@@ -9,23 +9,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a keeper is to run.
+ * Specifies a workload for a keeper to run.
  *
- * @param command program and arguments; a program without a slash is looked for in the {@code PATH}
- *     of {@code environment}
- * @param as as which user it runs; null as whoever runs the keeper
- * @param environment the whole environment; the keeper adds {@code MOSEY_FENCE}
- * @param directory working directory, absolute, or null for the daemon's
- * @param stdin where standard input comes from
- * @param control whether descriptors 3 and 4 are the control channel
- * @param nice how much lower than the daemon's its priority is, 0 to 19; it is applied to the
- *     session's autogroup as well
- * @param limits limits of the kernel
- * @param leaseBootMillis when it must have ended unless the lease is extended, on {@link BootClock}
- *     in milliseconds; 0 if it needs no lease
- * @param outputCreditBytes how much output may come before more is granted: stdout and stderr
- *     together, 0 to {@link #CREDIT_BYTES_MAX}
- * @param controlCreditBytes the same for control output
+ * @param command the program and its arguments; a program without a slash is looked up in the
+ *     {@code PATH} of {@code environment}
+ * @param as the account to run as, or null for the keeper's user
+ * @param environment the complete environment; the keeper adds {@code MOSEY_FENCE}
+ * @param directory the absolute working directory, or null for the daemon's
+ * @param stdin the source of standard input
+ * @param control true to open the control channel on descriptors 3 and 4
+ * @param nice the nice value relative to the daemon, 0 to 19; also applied to the session's
+ *     autogroup
+ * @param limits the kernel resource limits
+ * @param leaseBootMillis the initial lease deadline on {@link BootClock}; 0 means no lease
+ * @param outputCreditBytes the initial credit shared by stdout and stderr, 0 to {@link
+ *     #CREDIT_BYTES_MAX}
+ * @param controlCreditBytes the initial credit for control output
  */
 public record WorkloadSpec(
     List<String> command,
@@ -40,41 +39,40 @@ public record WorkloadSpec(
     int outputCreditBytes,
     int controlCreditBytes) {
 
-  /** More credit than this is never outstanding; further grants are cut to it. */
+  /** The maximum outstanding credit. Larger grants are capped. */
   public static final int CREDIT_BYTES_MAX = 64 << 20;
 
-  /**
-   * The variable that says, in octal digits, with which umask it runs; without it, the keeper's.
-   */
+  /** The variable that sets the umask, in octal. The default is the keeper's umask. */
   public static final String UMASK = "MOSEY_UMASK";
 
   /**
-   * The variable that is its soft limits, like {@code stack=8388608 core=0}. Above the keeper's
-   * hard ones none goes.
+   * The variable that sets soft limits, such as {@code stack=8388608 core=0}. They are capped at
+   * the keeper's hard limits.
    */
   public static final String LIMITS = "MOSEY_LIMITS";
 
-  /** The variable that names a file to which it is to write its standard output itself. */
+  /** The variable that names a file to which the workload writes its stdout directly. */
   public static final String STDOUT = "MOSEY_STDOUT";
 
-  /** The same for standard error. A keeper may know none of the two: then both are told. */
+  /**
+   * Like {@link #STDOUT}, for stderr. A keeper may ignore both and deliver the output as events.
+   */
   public static final String STDERR = "MOSEY_STDERR";
 
-  /** The variable that names the directory of the control group that it is to run in. */
+  /** The variable that names the directory of the cgroup to join. */
   public static final String CGROUP = "MOSEY_CGROUP";
 
-  /** Where new files may be read by all who may enter their directory. */
+  /** Makes new files readable by everyone who can enter their directory. */
   private static final String UMASK_USUAL = "0022";
 
   /**
-   * What a program of this user is told: what was given along, and what a login would say where
-   * that says nothing.
+   * Returns the submitted environment, completed with the account's login variables.
    *
-   * @param account null for whoever runs the keeper, which adds nothing
+   * @param account null for the keeper's user, in which case nothing is added
    */
   public static Map<String, String> environmentOf(Account account, Map<String, String> given) {
     HashMap<String, String> environment = new HashMap<>(given);
-    environment.keySet().removeAll(List.of(STDOUT, STDERR, CGROUP)); // the daemon's to say
+    environment.keySet().removeAll(List.of(STDOUT, STDERR, CGROUP)); // Reserved for the daemon.
     if (account != null) {
       environment.put("USER", account.name());
       environment.put("LOGNAME", account.name());
@@ -85,15 +83,15 @@ public record WorkloadSpec(
     return environment;
   }
 
-  /** Where a body's standard input comes from. */
+  /** The source of a workload's standard input. */
   public sealed interface Input {
     /** {@code /dev/null}. */
     record Nothing() implements Input {}
 
     /**
-     * A file that the body reads.
+     * Input from a file.
      *
-     * @param path its path; a relative one is seen from the body's directory
+     * @param path the file; a relative path is resolved against the working directory
      */
     record FromFile(Path path) implements Input {}
 
@@ -101,12 +99,12 @@ public record WorkloadSpec(
     record FromPipe() implements Input {}
 
     /**
-     * A terminal, which is standard output and its controlling terminal as well: what is typed goes
-     * through {@link KeeperWorkload#write}, and what it shows comes as standard output.
+     * A controlling terminal that also serves as stdout. Keystrokes are sent with {@link
+     * KeeperWorkload#write}, and the terminal's output is delivered as stdout.
      *
-     * @param rows its height, 0 (unknown) to 65535
-     * @param columns its width, the same
-     * @param stderrApart whether standard error is a pipe all the same
+     * @param rows the height, 0 (unknown) to 65535
+     * @param columns the width, in the same range
+     * @param stderrApart true if stderr is a separate pipe
      */
     record FromTerminal(int rows, int columns, boolean stderrApart) implements Input {
       public FromTerminal {
@@ -118,7 +116,7 @@ public record WorkloadSpec(
     }
   }
 
-  /** Checks every bound; what is refused here could be started nowhere. */
+  /** Rejects specifications that no node could start. */
   public WorkloadSpec {
     command = List.copyOf(command);
     environment = Map.copyOf(environment);
@@ -171,17 +169,17 @@ public record WorkloadSpec(
     }
   }
 
-  /** Starts a specification of this command with the defaults: no input, 256 KiB of credit. */
+  /** Returns a builder for the command, with no input and 256 KiB of credit by default. */
   public static Builder of(List<String> command) {
     return new Builder(command);
   }
 
-  /** Starts a specification of this command with the defaults: no input, 256 KiB of credit. */
+  /** Returns a builder for the command, with no input and 256 KiB of credit by default. */
   public static Builder of(String... command) {
     return new Builder(List.of(command));
   }
 
-  /** Collects the parts of a {@link WorkloadSpec}; each method sets the part of its name. */
+  /** Builds a {@link WorkloadSpec}. */
   public static final class Builder {
     private static final int CREDIT_BYTES_DEFAULT = 256 << 10;
 
@@ -201,13 +199,13 @@ public record WorkloadSpec(
       this.command = command;
     }
 
-    /** As which user; null as whoever runs the keeper. */
+    /** Sets the account to run as; null means the keeper's user. */
     public Builder as(Account account) {
       this.as = account;
       return this;
     }
 
-    /** The whole environment. */
+    /** Sets the complete environment. */
     public Builder environment(Map<String, String> environment) {
       this.environment = environment;
       return this;
@@ -218,61 +216,61 @@ public record WorkloadSpec(
       return this;
     }
 
-    /** Standard input from this file. */
+    /** Redirects stdin from a file. */
     public Builder stdinFile(Path file) {
       this.stdin = new Input.FromFile(file);
       return this;
     }
 
-    /** Standard input through {@link KeeperWorkload#write}. */
+    /** Makes stdin a pipe fed by {@link KeeperWorkload#write}. */
     public Builder stdinPipe() {
       this.stdin = new Input.FromPipe();
       return this;
     }
 
-    /** Standard input, output and, unless it is to be apart, error are a terminal of this size. */
+    /** Connects stdin, stdout and optionally stderr to a terminal of the given size. */
     public Builder terminal(int rows, int columns, boolean stderrApart) {
       this.stdin = new Input.FromTerminal(rows, columns, stderrApart);
       return this;
     }
 
-    /** With the control channel on descriptors 3 and 4. */
+    /** Opens the control channel on descriptors 3 and 4. */
     public Builder control() {
       this.control = true;
       return this;
     }
 
-    /** How much lower its priority is, 0 to 19. */
+    /** Sets the nice value relative to the daemon, 0 to 19. */
     public Builder nice(int nice) {
       this.nice = nice;
       return this;
     }
 
-    /** One limit of the kernel; soft and hard limit alike. */
+    /** Sets both the soft and the hard value of a resource limit. */
     public Builder limit(ResourceLimit limit, long value) {
       limits.put(limit, value);
       return this;
     }
 
-    /** The first lease, on {@link BootClock} in milliseconds; 0 for none. */
+    /** Sets the initial lease deadline on {@link BootClock}; 0 means no lease. */
     public Builder leaseBootMillis(long leaseBootMillis) {
       this.leaseBootMillis = leaseBootMillis;
       return this;
     }
 
-    /** Bytes of stdout and stderr before more is granted. */
+    /** Sets the initial credit shared by stdout and stderr. */
     public Builder outputCreditBytes(int bytes) {
       this.outputCreditBytes = bytes;
       return this;
     }
 
-    /** Bytes of control output before more is granted. */
+    /** Sets the initial credit for control output. */
     public Builder controlCreditBytes(int bytes) {
       this.controlCreditBytes = bytes;
       return this;
     }
 
-    /** The specification, checked. */
+    /** Validates and returns the specification. */
     public WorkloadSpec build() {
       return new WorkloadSpec(
           command,

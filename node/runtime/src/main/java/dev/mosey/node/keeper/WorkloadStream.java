@@ -1,14 +1,17 @@
 package dev.mosey.node.keeper;
 
-/** The byte streams between a body and its daemon. */
+/** The byte streams between a workload and its daemon. */
 public enum WorkloadStream {
-  /** Standard input, if the body was asked to have a pipe there. */
+  /** Standard input, if it is a pipe or a terminal. */
   STDIN(0),
   /** Standard output. */
   STDOUT(1),
   /** Standard error. */
   STDERR(2),
-  /** Both directions of the control channel: the body reads descriptor 3 and writes 4. */
+  /**
+   * Both directions of the control channel. The workload reads descriptor 3 and writes descriptor
+   * 4.
+   */
   CONTROL(3);
 
   private final int code;
@@ -17,12 +20,12 @@ public enum WorkloadStream {
     this.code = code;
   }
 
-  /** The number of this stream in frames. */
+  /** Returns the number that identifies this stream in frames. */
   int code() {
     return code;
   }
 
-  /** The stream with this number, which comes from a frame. */
+  /** Returns the stream for a number read from a frame. */
   static WorkloadStream of(int code) {
     for (WorkloadStream stream : values()) {
       if (stream.code == code) {

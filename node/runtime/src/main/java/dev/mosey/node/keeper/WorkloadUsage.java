@@ -1,10 +1,10 @@
 package dev.mosey.node.keeper;
 
 /**
- * What the live processes of a body use.
+ * The resource usage of a workload's live processes.
  *
- * @param cpuMicros CPU time so far, with that of the children that they have waited for
- * @param rssBytes resident memory, shared pages counted once per process
- * @param processes how many there are
+ * @param cpuMicros the CPU time so far, including that of reaped children
+ * @param rssBytes the resident memory, with shared pages counted once per process
+ * @param processes the number of processes
  */
 public record WorkloadUsage(long cpuMicros, long rssBytes, int processes) {}

@@ -1,9 +1,9 @@
 /**
- * Runs bodies, and ends them when their time is up: the daemon's side of the keeper.
+ * The daemon's side of the keeper, which runs workloads and kills them when their leases expire.
  *
- * <p>{@link dev.mosey.node.keeper.Keepers#start} gives a {@link dev.mosey.node.keeper.Keeper}: the
- * native one ({@code node/keeper}, where the frames between the two are described) or, where that
- * could not be compiled, one in Java with the same contract and weaker supervision. Nothing here
- * knows of actors; callbacks come on a thread of the keeper and must not block.
+ * <p>{@link dev.mosey.node.keeper.Keepers#start} returns a {@link dev.mosey.node.keeper.Keeper}:
+ * the native one (see {@code node/keeper} for the protocol) or, if that was not built, a Java
+ * implementation with weaker supervision. This package does not use actors. Callbacks run on a
+ * keeper thread and must not block.
  */
 package dev.mosey.node.keeper;

@@ -8,9 +8,10 @@ import java.io.OutputStream;
 import java.util.function.Predicate;
 
 /**
- * The streams of attached programs wherever they run. To another node goes the line {@code ATTACH
- * OUT ID WAIT-MS STDOUT STDERR} or {@code ATTACH IN ID WAIT-MS}; after {@code OK} the connection
- * carries frames in that one direction, which nobody in between looks into.
+ * Connects clients to the streams of attached programs on any node. For a remote program it sends
+ * {@code ATTACH OUT ID WAIT-MS STDOUT STDERR} or {@code ATTACH IN ID WAIT-MS} to the host. After
+ * the reply {@code OK}, the connection carries frames in that one direction, which are relayed
+ * without parsing.
  */
 public final class AttachedStreams {
   static final String COMMAND = "ATTACH ";
@@ -22,10 +23,10 @@ public final class AttachedStreams {
   private final BlobFetcher elsewhere;
 
   /**
-   * Nothing is connected yet.
+   * Creates an instance that connects on demand.
    *
-   * @param isSelf whether it is this node
-   * @param here the programs of this node
+   * @param isSelf tests whether a name refers to this node
+   * @param here the attached programs on this node
    * @param elsewhere connects to other nodes
    */
   public AttachedStreams(Predicate<NodeName> isSelf, Attachments here, BlobFetcher elsewhere) {
@@ -35,14 +36,14 @@ public final class AttachedStreams {
   }
 
   /**
-   * Sends the output of a program to its client, until it has ended, its host or the client is
-   * gone. Blocks.
+   * Sends a program's output to its client. Blocks until the program exits or either side
+   * disconnects.
    *
-   * @param waitMillis how long its host waits for it to start there
-   * @param stdout how much of it the client has
-   * @param stderr how much of it the client has
-   * @return whether it is there at all
-   * @throws IOException when the connection to its host or to the client breaks
+   * @param waitMillis how long the host waits for the program to start
+   * @param stdout the stdout bytes that the client already has
+   * @param stderr the stderr bytes that the client already has
+   * @return false if the program was not found
+   * @throws IOException if the connection to the host or the client breaks
    */
   public boolean output(
       NodeName host, ProcessId id, long waitMillis, long stdout, long stderr, OutputStream to)
@@ -61,11 +62,11 @@ public final class AttachedStreams {
   }
 
   /**
-   * Gives a program what its client sends, until that leaves or its host is gone. Blocks.
+   * Forwards a client's input to a program. Blocks until either side disconnects.
    *
-   * @param waitMillis how long its host waits for it to start there
-   * @return whether it is there at all
-   * @throws IOException when a connection breaks
+   * @param waitMillis how long the host waits for the program to start
+   * @return false if the program was not found
+   * @throws IOException if a connection breaks
    */
   public boolean input(NodeName host, ProcessId id, long waitMillis, InputStream from)
       throws IOException, InterruptedException {
@@ -81,7 +82,7 @@ public final class AttachedStreams {
     }
   }
 
-  /** Fails in a way of its own, for nothing of a stream has been used up yet. */
+  /** Throws a distinct exception type, so that callers know that no stream data was consumed. */
   private BlobConnectionPool.Duplex open(NodeName host, String line) throws StreamException {
     try {
       return elsewhere.open(host, line);
@@ -99,7 +100,7 @@ public final class AttachedStreams {
     }
   }
 
-  /** Serves a connection of another node, whose first line this is. */
+  /** Serves another node's connection, given its ATTACH line. */
   static void serve(Attachments here, String line, InputStream in, OutputStream out)
       throws IOException, InterruptedException {
     String[] words = line.split(" ");

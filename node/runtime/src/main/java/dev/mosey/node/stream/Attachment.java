@@ -16,60 +16,63 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The streams of one attached program at its host. Output is kept until the client has it, so that
- * a client that comes again misses nothing; a program that writes faster than its client reads
- * stands still, since it gets no more credit. Input that came twice is dropped.
+ * The host's side of an attached program's streams. Output is retained until the client
+ * acknowledges it, so a reconnecting client misses nothing. A program that outpaces its client runs
+ * out of credit and blocks. Duplicate input is dropped.
  *
- * <p>Whose client is gone for longer than the patience is hung up on. What nobody will read then is
- * dropped: a program has only ended when all that it wrote was taken.
+ * <p>If the client stays disconnected beyond the timeout, the program gets SIGHUP. Its output is
+ * then discarded, because an exit is reported only after all output has been consumed.
  */
 public final class Attachment {
-  /** What is done to the program; called with the attachment locked, and must not block. */
+  /**
+   * Controls the attached program. Methods are called with the attachment's lock held and must not
+   * block.
+   */
   public interface Program {
-    /** Sends a signal to its process group. */
+    /** Sends a signal to the program's process group. */
     void signal(int number);
 
-    /** Whether its streams are a terminal. */
+    /** Returns true if the program's standard streams are a terminal. */
     boolean hasTerminal();
 
-    /** Whether its standard input is its client's own, so that nobody has to send it. */
+    /** Returns true if the program reads its client's stdin directly, so input is not forwarded. */
     boolean readsItself();
 
-    /** Its terminal, if it has one, has another size. */
+    /** Resizes the program's terminal, if it has one. */
     void resize(int rows, int columns);
 
-    /** Lets so many more bytes of output come. */
+    /** Grants credit for more output. */
     void grant(int bytes);
 
-    /** How much input it would take now. */
+    /** Returns how many bytes of input the program accepts now. */
     int room();
 
-    /** Gives it input, no more than there is room. */
+    /** Writes at most {@link #room} bytes to stdin. */
     void write(byte[] bytes);
 
-    /** Its input ends. */
+    /** Signals EOF on stdin. */
     void end();
 
-    /** Nobody reads its stream 1 or 2 any more: who writes there is to learn that. */
+    /** Closes stream 1 (stdout) or 2 (stderr), so that writers get SIGPIPE. */
     void unread(int stream);
 
-    /** Nobody is there any more: SIGHUP. */
+    /** Sends SIGHUP, because the client is gone. */
     void hangUp();
 
-    /** It has not ended for that. */
+    /** Kills a program that has not exited after the hangup. */
     void kill();
   }
 
   /**
-   * Bounds.
+   * The timeouts of an attachment.
    *
-   * @param patienceMillis how long a program goes on without a client
-   * @param graceMillis how long it may take to end when it was hung up on
-   * @param keptMillis how long the end of a program is kept for its client
-   * @param aliveMillis pause between two signs of life
+   * @param patienceMillis how long a program keeps running without a client
+   * @param graceMillis how long a program may take to exit after SIGHUP
+   * @param keptMillis how long an exit status is retained for the client
+   * @param aliveMillis the interval between keepalive frames
    */
   record Times(long patienceMillis, long graceMillis, long keptMillis, long aliveMillis) {
-    /** Clients and hosts take a stream for broken after several times this. */
+    /** Clients and hosts consider a stream broken after several missed keepalives. */
     private static final long ALIVE_MILLIS = 5_000;
 
     static Times of(StreamSettings.Attached settings) {
@@ -83,14 +86,14 @@ public final class Attachment {
 
   private static final int STREAMS = 2;
 
-  /** While its node restarts, which may take long on a busy one, the client looks for it. */
+  /** The minimum client timeout after a handover, since a restart can be slow on a busy node. */
   private static final long RETURN_MILLIS = 60_000;
 
   private final Program program;
   private final Times times;
   private final Runnable forget;
 
-  /** By their order of arrival. */
+  /** Unacknowledged output by sequence number. */
   private final TreeMap<Long, StreamHandoverState.Chunk> kept = new TreeMap<>();
 
   private final long[] ends = new long[STREAMS];
@@ -108,14 +111,14 @@ public final class Attachment {
   private boolean detached;
   private boolean unread;
 
-  /** Input waits here while the program is being packed. */
+  /** True while input is held back for a checkpoint. */
   private boolean held;
 
   private Exit exit;
   private boolean exitTold;
   private boolean over;
 
-  /** Its client is to come to the next daemon of this node. */
+  /** True once the state has been handed over and the client must reconnect. */
   private boolean left;
 
   private long patienceMillis;
@@ -127,13 +130,13 @@ public final class Attachment {
     this.patienceMillis = times.patienceMillis();
   }
 
-  /** Begins to look after it. */
+  /** Starts the thread that enforces the timeouts. */
   Attachment begin() {
     Thread.ofVirtual().name("attachment-watch").start(this::watch);
     return this;
   }
 
-  /** Goes on where the daemon before this one has stood. */
+  /** Restores the state from a previous daemon or host. */
   synchronized void goOn(StreamHandoverState from) {
     patienceMillis = from.unread() ? 0 : Math.max(patienceMillis, RETURN_MILLIS);
     from.output().forEach(chunk -> kept.put(arrived++, chunk));
@@ -152,7 +155,10 @@ public final class Attachment {
     give();
   }
 
-  /** Sends all clients away for good; what the next daemon needs to go on, or null if nothing. */
+  /**
+   * Disconnects all clients and returns the state needed to resume the streams, or null if already
+   * closed.
+   */
   public synchronized StreamHandoverState leave(ProcessId id) {
     if (over) {
       return null;
@@ -177,7 +183,7 @@ public final class Attachment {
         exit);
   }
 
-  /** The program has written to stream 1 or 2. */
+  /** Buffers output that the program wrote to stream 1 (stdout) or 2 (stderr). */
   public synchronized void output(int stream, byte[] bytes) {
     if (over) {
       return;
@@ -191,32 +197,38 @@ public final class Attachment {
     notifyAll();
   }
 
-  /** The program would take more input. */
+  /** Called when the program can accept more input. */
   public synchronized void roomForInput() {
     give();
   }
 
-  /** It stands still, by Ctrl-Z or by itself: its client has use for its terminal again. */
+  /**
+   * Notifies the client that the program has stopped, for example by Ctrl-Z, so that it can restore
+   * its terminal.
+   */
   public synchronized void stopped() {
     stops++;
     notifyAll();
   }
 
-  /** It has ended, and all its output was told. */
+  /** Records the exit. Must be called after the last output. */
   public synchronized void ended(Exit how) {
     exit = how;
     input.clear();
     notifyAll();
   }
 
-  /** Nothing more is to be had here, and its end is known elsewhere, if at all. */
+  /** Closes and unregisters the attachment without sending an exit status. */
   public synchronized void close() {
     over = true;
     forget.run();
     notifyAll();
   }
 
-  /** Ends the program when its client stays away; forgets it when its end was told. */
+  /**
+   * Terminates the program if its client stays disconnected, and closes the attachment once the
+   * exit is delivered or its retention expires.
+   */
   private synchronized void watch() {
     try {
       boolean hungUp = false;
@@ -248,7 +260,7 @@ public final class Attachment {
     close();
   }
 
-  /** Its client has gone for good. */
+  /** Discards all buffered and future output, because the client will not return. */
   private void dropOutput() {
     unread = true;
     int held = kept.values().stream().mapToInt(chunk -> chunk.bytes().length).sum();
@@ -282,12 +294,12 @@ public final class Attachment {
   }
 
   /**
-   * Sends output from these offsets on, until its end or until another client does the same. Blocks
-   * as long as the client does.
+   * Sends output from the given offsets until the program exits or another client takes over.
+   * Blocks while the client is not reading.
    *
-   * @param stdout how much of it the client has; -1 = whatever is kept is news to it
-   * @param stderr the same
-   * @return whether the end was told
+   * @param stdout the bytes that the client already has, or -1 to send all buffered output
+   * @param stderr the same for stderr
+   * @return true if the exit status was sent
    */
   boolean follow(long stdout, long stderr, OutputStream to) throws IOException {
     int me = enter(stdout, stderr);
@@ -377,7 +389,7 @@ public final class Attachment {
     notifyAll();
   }
 
-  /** The next chunk; null for other news, or when it is time for a sign of life. */
+  /** Waits for the next chunk. Returns null on any other update, or when a keepalive is due. */
   private Map.Entry<Long, StreamHandoverState.Chunk> awaitNews(
       int me, long next, long toldTaken, long toldStops) {
     long until = System.nanoTime() + times.aliveMillis() * 1_000_000;
@@ -409,7 +421,6 @@ public final class Attachment {
     }
   }
 
-  /** A client has come. */
   synchronized void come() {
     clients++;
     detached = false;
@@ -417,16 +428,15 @@ public final class Attachment {
     notifyAll();
   }
 
-  /** A client has gone. */
   synchronized void gone() {
     clients--;
     notifyAll();
   }
 
   /**
-   * Obeys a frame of a client.
+   * Processes a frame from a client.
    *
-   * @throws IOException for input that does not follow what came before
+   * @throws IOException if input arrives out of sequence
    */
   synchronized void take(AttachFrame frame) throws IOException {
     if (left) {
@@ -460,7 +470,7 @@ public final class Attachment {
       case AttachFrame.DETACH -> detached = true;
       case AttachFrame.STAY -> detached = false;
       default -> {
-        // A sign of life, or what only a newer version knows.
+        // A keepalive, or a frame type of a newer version.
       }
     }
     notifyAll();
@@ -495,7 +505,7 @@ public final class Attachment {
     give();
   }
 
-  /** Gives the program no input until it is let go on. */
+  /** Holds back input from the program, or releases it. */
   public synchronized void hold(boolean on) {
     held = on;
     give();

@@ -13,21 +13,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** The attached programs that run on this node. */
+/** The registry of the attached programs that run on this node. */
 public final class Attachments {
   private final Attachment.Times times;
   private final int windowBytes;
   private final Map<ProcessId, Attachment> all = new HashMap<>();
 
-  /** Of programs that run on, until their bodies are here. */
+  /** The stream states from the previous daemon whose workloads have not been adopted yet. */
   private final Map<ProcessId, StreamHandoverState> left = new HashMap<>();
 
-  /** None yet. */
+  /** Creates an empty registry. */
   public Attachments(StreamSettings.Attached settings) {
     this(Attachment.Times.of(settings), settings.windowBytes());
   }
 
-  /** Those that the daemon before this one has left. */
+  /** Creates a registry with the streams that the previous daemon handed over. */
   public Attachments(StreamSettings.Attached settings, List<StreamHandoverState> before) {
     this(settings);
     for (StreamHandoverState each : before) {
@@ -43,12 +43,12 @@ public final class Attachments {
     this.windowBytes = windowBytes;
   }
 
-  /** So much output of both streams together a program may write before its client has it. */
+  /** Returns the maximum unacknowledged output of a program, for stdout and stderr combined. */
   public int windowBytes() {
     return windowBytes;
   }
 
-  /** A program has started; whoever waits for it goes on. */
+  /** Registers a newly started program, and wakes the clients waiting for it. */
   public Attachment open(ProcessId id, Attachment.Program program) {
     return add(id, program, null);
   }
@@ -57,7 +57,7 @@ public final class Attachments {
       ProcessId id, Attachment.Program program, StreamHandoverState from) {
     Attachment[] holder = new Attachment[1];
     holder[0] = new Attachment(program, times, () -> forget(id, holder));
-    // Before anybody can find it.
+    // Restore the state before publishing the attachment.
     if (from != null) {
       holder[0].goOn(from);
     }
@@ -67,10 +67,10 @@ public final class Attachments {
   }
 
   /**
-   * A program that the daemon before this one has left goes on with its streams.
+   * Reconnects a program from the previous daemon to its streams.
    *
-   * @param program made of whether its standard input is its client's own
-   * @return null when its streams were not left
+   * @param program creates the program, given whether it reads its client's stdin directly
+   * @return null if the program's streams were not handed over
    */
   public synchronized Attachment adopt(
       ProcessId id, Function<Boolean, Attachment.Program> program) {
@@ -78,16 +78,12 @@ public final class Attachments {
     return from == null ? null : add(id, program.apply(from.readsItself()), from);
   }
 
-  /**
-   * A program that another node has left goes on here with its streams.
-   *
-   * @param program it runs
-   */
+  /** Registers a program restored from a checkpoint, with the stream state from its image. */
   public synchronized Attachment bring(StreamHandoverState from, Attachment.Program program) {
     return add(from.id(), program, from);
   }
 
-  /** Sends all clients away, and says what the next daemon needs to go on with them. */
+  /** Disconnects all clients and returns the stream states for the next daemon. */
   public List<StreamHandoverState> leave() {
     Map<ProcessId, Attachment> present;
     synchronized (this) {
@@ -104,9 +100,9 @@ public final class Attachments {
   }
 
   /**
-   * Whose program runs here, or will within that time.
+   * Waits for a task's attachment to be registered.
    *
-   * @return null when it does not
+   * @return null on timeout
    */
   synchronized Attachment await(ProcessId id, long millis) throws InterruptedException {
     long until = System.nanoTime() + millis * 1_000_000;
@@ -121,11 +117,11 @@ public final class Attachments {
   }
 
   /**
-   * Sends the output of a program to its client, until it has ended or the client is gone.
+   * Sends a program's output to its client until the program exits or the client disconnects.
    *
-   * @param stdout how much of it the client has
-   * @param stderr how much of it the client has
-   * @return whether the program is here at all
+   * @param stdout the stdout bytes that the client already has
+   * @param stderr the stderr bytes that the client already has
+   * @return false if the program is not on this node
    */
   public boolean output(ProcessId id, long waitMillis, long stdout, long stderr, OutputStream to)
       throws IOException, InterruptedException {
@@ -138,9 +134,9 @@ public final class Attachments {
   }
 
   /**
-   * Gives a program what its client sends, until that leaves.
+   * Forwards a client's input to a program until the client disconnects.
    *
-   * @return whether the program is here at all
+   * @return false if the program is not on this node
    */
   public boolean input(ProcessId id, long waitMillis, InputStream from)
       throws IOException, InterruptedException {
@@ -152,7 +148,7 @@ public final class Attachments {
     return true;
   }
 
-  /** Until the client leaves. */
+  /** Passes the client's frames to the attachment until the client disconnects. */
   static void feed(Attachment attachment, InputStream from) throws IOException {
     attachment.come();
     try {

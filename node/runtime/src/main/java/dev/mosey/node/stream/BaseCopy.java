@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the bytes of an older blob, brought here before a newer one is wanted: of that one
- * only the {@link BlockDelta} have to come then, and they are written into this file. How much of
- * it is here, and whether it is right, need not be known: what comes out of it is checked.
+ * A local pre-copy of a base image. To obtain a newer image, only the {@link BlockDelta} is
+ * transferred and applied to this file. The copy may be incomplete or even corrupt, because the
+ * result is verified.
  */
 public final class BaseCopy implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BaseCopy.class);
 
-  /** Where the older blob is read. */
+  /** Opens the base image for reading. */
   interface Opening {
     InputStream open() throws IOException;
   }
@@ -41,12 +41,12 @@ public final class BaseCopy implements AutoCloseable {
     this.file = file;
   }
 
-  /** Who has the older blob, and will have the newer one. */
+  /** Returns the node that has the base image and will have the newer one. */
   NodeName from() {
     return from;
   }
 
-  /** The older blob. */
+  /** Returns the blob being copied. */
   public Blob base() {
     return base;
   }
@@ -55,12 +55,12 @@ public final class BaseCopy implements AutoCloseable {
     return file;
   }
 
-  /** Complete when no more of it will come: with its file, or null when that is not all. */
+  /** Completes when the transfer stops: with the file, or with null if the copy is incomplete. */
   public CompletionStage<Path> done() {
     return done.copy();
   }
 
-  /** Brings it; blocks. */
+  /** Copies the base image to the file. Blocks. */
   void bring(Opening opening) {
     long known = 0;
     try (FileChannel out =
@@ -77,7 +77,7 @@ public final class BaseCopy implements AutoCloseable {
       } finally {
         read.complete(known);
       }
-      // Now, while nobody waits for it: then only what differs is left to be synced.
+      // Sync before the downtime starts, so that only the delta has to be synced then.
       if (!stopped) {
         out.force(false);
       }
@@ -89,13 +89,13 @@ public final class BaseCopy implements AutoCloseable {
     }
   }
 
-  /** Brings no more of it; how many bytes are here. Waits for no more than a block. */
+  /** Stops the transfer after the current block, and returns the number of bytes copied. */
   long stop() {
     stopped = true;
     return read.join();
   }
 
-  /** It is not needed any more. */
+  /** Stops the transfer and deletes the file. */
   @Override
   public void close() {
     stopped = true;

@@ -22,9 +22,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/** Connections to blob servers; one that is done with a blob is used for the next. */
+/** Opens connections to blob servers and reuses them for later transfers. */
 public final class BlobConnectionPool implements AutoCloseable {
-  /** Several times the pause between two signs of life. */
+  /** Several keepalive intervals. */
   static final int DUPLEX_SILENCE_MILLIS = 30_000;
 
   private final Function<NodeName, Optional<StreamEndpoint>> addresses;
@@ -46,21 +46,21 @@ public final class BlobConnectionPool implements AutoCloseable {
       InetSocketAddress address, Socket socket, InputStream in, long idleSinceNanos) {}
 
   /**
-   * Asks a node for the rest of a blob.
+   * Requests a blob from the given offset to its end.
    *
-   * @throws StreamException with the node's refusal
-   * @throws IOException if it can't be reached
+   * @throws StreamException if the node refuses
+   * @throws IOException if the node is unreachable
    */
   Transfer get(NodeName node, Blob blob, long offset) throws IOException {
     return ask(node, "GET " + blob.sha256() + " " + offset, blob.bytes() - offset);
   }
 
   /**
-   * Asks a node for the {@link BlockDelta} between a blob and an older one.
+   * Requests the {@link BlockDelta} between a blob and its base.
    *
-   * @param known so many bytes of the older one are here
-   * @throws StreamException with the node's refusal
-   * @throws IOException if it can't be reached
+   * @param known the length of the local prefix of the base
+   * @throws StreamException if the node refuses
+   * @throws IOException if the node is unreachable
    */
   Transfer differences(NodeName node, Blob blob, Blob older, long known) throws IOException {
     String line = "DIFFERENCES " + blob.sha256() + " " + older.sha256() + " " + known;
@@ -79,7 +79,7 @@ public final class BlobConnectionPool implements AutoCloseable {
       } catch (StreamException e) {
         throw e;
       } catch (IOException stale) {
-        close(kept); // the other side may have closed it long ago: only a new one tells
+        close(kept); // The peer may have closed this idle connection; try another.
       }
     }
     return request(node, connect(node, place), line, bytes);
@@ -114,11 +114,11 @@ public final class BlobConnectionPool implements AutoCloseable {
   }
 
   /**
-   * Opens a connection of its own, for what is no blob.
+   * Opens a dedicated connection for a service other than blob transfer.
    *
-   * @param line says what for
-   * @return null when the node refuses it
-   * @throws IOException if it can't be reached
+   * @param line the request line
+   * @return null if the node refuses
+   * @throws IOException if the node is unreachable
    */
   Duplex open(NodeName node, String line) throws IOException {
     StreamEndpoint place =
@@ -145,7 +145,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     }
   }
 
-  /** A connection in use for one purpose; whoever has it closes it. */
+  /** A dedicated two-way connection, which the caller must close. */
   public record Duplex(Socket socket, InputStream in, OutputStream out) implements AutoCloseable {
     @Override
     public void close() throws IOException {
@@ -183,7 +183,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     }
   }
 
-  /** Another key is for good; a handshake that was cut off is not. */
+  /** Classifies a TLS failure: a key mismatch is permanent, but an interrupted handshake is not. */
   private static IOException refused(NodeName node, SSLException failure) {
     boolean lasting = String.valueOf(failure.getMessage()).contains("Received fatal alert");
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -204,7 +204,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     Link fresh = null;
     while (fresh == null && !links.isEmpty()) {
       Link next = links.pop();
-      // Half the server's patience: it is surely still open there.
+      // Within half the server's idle timeout, the connection should still be open.
       if (now - next.idleSinceNanos() < settings.idle().toNanos() / 2) {
         fresh = next;
       } else {
@@ -230,7 +230,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     try {
       link.socket().close();
     } catch (IOException alreadyBroken) {
-      // It is given up either way.
+      // The connection is discarded anyway.
     }
   }
 
@@ -241,7 +241,7 @@ public final class BlobConnectionPool implements AutoCloseable {
     idle.clear();
   }
 
-  /** One blob on its way. */
+  /** A blob transfer in progress. */
   final class Transfer implements AutoCloseable {
     private Link link;
 
@@ -249,7 +249,7 @@ public final class BlobConnectionPool implements AutoCloseable {
       this.link = link;
     }
 
-    /** At least one byte. */
+    /** Reads at least one byte, or throws at EOF. */
     int read(byte[] into, int at, int length) throws IOException {
       int count = link.in().read(into, at, length);
       if (count < 0) {
@@ -258,12 +258,12 @@ public final class BlobConnectionPool implements AutoCloseable {
       return count;
     }
 
-    /** For what has its own end. */
+    /** Returns the raw stream, for a self-delimiting response. */
     DataInputStream in() {
       return new DataInputStream(link.in());
     }
 
-    /** All has been read: the connection may carry the next. */
+    /** Returns the connection to the pool. Call only after reading the whole response. */
     void done() {
       if (link != null) {
         giveBack(link);

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings blobs of other nodes into this node's store. A blob that is wanted several times at once
- * is fetched once; what breaks is resumed where it broke. Safe for use by every thread; nothing
- * blocks its caller.
+ * Fetches blobs from other nodes into this node's store. Concurrent requests for a blob share one
+ * transfer, and an interrupted transfer resumes at its offset. Thread-safe; fetches do not block
+ * the caller.
  */
 public final class BlobFetcher implements BlobSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BlobFetcher.class);
@@ -44,10 +44,10 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   private final Map<Blob, CompletableFuture<Blob>> underWay = new ConcurrentHashMap<>();
 
   /**
-   * Nothing is connected yet.
+   * Creates a fetcher that connects on demand.
    *
-   * @param addresses where the stream server of a node is, empty while unknown
-   * @param key the cluster's key, asked for with each connection
+   * @param addresses returns a node's stream endpoint, or empty if it is unknown
+   * @param key supplies the TLS context with the cluster key for each new connection
    */
   public BlobFetcher(
       Function<NodeName, Optional<StreamEndpoint>> addresses,
@@ -67,8 +67,8 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   }
 
   /**
-   * The bytes of a blob as they come, none of which is kept here. The last of them are given only
-   * when all were right. Its reader blocks.
+   * Streams a blob without storing it. Reads block, and the last bytes are returned only if the
+   * checksum matches.
    */
   public InputStream stream(NodeName from, Blob blob) {
     return new Checked(new Resuming(from, blob), blob);
@@ -95,7 +95,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
         .thenCompose(here -> withOlder(from, here));
   }
 
-  /** An image that builds on an older one is of no use without it. */
+  /** Also fetches the base of an incremental image, which cannot be restored without it. */
   private CompletionStage<Blob> withOlder(List<NodeName> from, Blob image) {
     Blob older = blobs.older(image.sha256());
     return older == null || blobs.has(older.sha256())
@@ -105,7 +105,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
 
   @Override
   public BaseCopy copy(NodeName from, Blob base, Path file) {
-    // Who waits for a place would be in the way of what is wanted now.
+    // Skip the pre-copy instead of queueing it, since waiting would delay the actual transfer.
     if (!placesOfBases.tryAcquire()) {
       return null;
     }
@@ -182,7 +182,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     throw new StreamException(said.toString(), last.lasting(), last);
   }
 
-  /** False on any doubt: then it comes as a whole. */
+  /** Returns false on any failure, and the caller then fetches the whole blob. */
   private boolean fetchDifferences(Blob blob, BaseCopy base) {
     long known = base.stop();
     if (known == 0) {
@@ -209,7 +209,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     try (Resuming source = new Resuming(node, blob)) {
       Blob stored = blobs.put(source);
       if (!stored.equals(blob)) {
-        // What came instead is named by nobody: the store's next sweep takes it.
+        // Nothing refers to the wrong blob, so the store's next sweep deletes it.
         throw new StreamException(
             node + " sent data that does not match the checksum " + blob.sha256(), true, null);
       }
@@ -217,7 +217,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
   }
 
   /**
-   * Opens a connection of its own to a node's stream server: see {@link BlobConnectionPool#open}.
+   * Opens a dedicated connection to a node's stream server; see {@link BlobConnectionPool#open}.
    */
   public BlobConnectionPool.Duplex open(NodeName node, String line) throws IOException {
     return connections.open(node, line);
@@ -228,7 +228,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     connections.close();
   }
 
-  /** Fails before its last bytes unless they are those of the blob. */
+  /** Verifies the blob's checksum before returning its last bytes. */
   private static final class Checked extends FilterInputStream {
     private final Blob blob;
     private final MessageDigest digest = sha256();
@@ -270,7 +270,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     }
   }
 
-  /** The bytes of a blob, over as many connections as it takes. */
+  /** Reads a blob, reconnecting at the current offset after a failure. */
   private final class Resuming extends InputStream {
     private final NodeName node;
     private final Blob blob;
@@ -325,7 +325,7 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
         throw failure;
       }
       try {
-        // sleeps because the other side's trouble has no condition that could be awaited here
+        // sleeps because there is no local condition that signals the peer's recovery
         Thread.sleep(FIRST_BACKOFF_MILLIS << Math.min(failures - 1, 6));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

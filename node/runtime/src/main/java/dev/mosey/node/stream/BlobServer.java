@@ -29,18 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves this node's blobs to the other nodes of the cluster.
+ * Serves this node's blobs and the streams of its attached programs (see {@link Attachments}) to
+ * other nodes.
  *
- * <p>Serves as well the streams of the attached programs that run here: see {@link Attachments}.
- *
- * <p>A client sends lines {@code GET SHA256 OFFSET}; each is answered by {@code OK BYTES} and so
- * many bytes, the blob from that offset to its end, or by {@code NO why}. To {@code DIFFERENCES
- * SHA256 OLDER KNOWN} the answer is {@code OK BYTES}, the blob's length, and the {@link
- * BlockDelta}. What the client gets it checks itself. Only who has the cluster's key gets as far as
- * sending a line.
+ * <p>The request {@code GET SHA256 OFFSET} is answered with {@code OK BYTES} and the blob from that
+ * offset, or with {@code NO REASON}. The request {@code DIFFERENCES SHA256 BASE BASE-BYTES} is
+ * answered with {@code OK BYTES}, giving the blob's length, and the {@link BlockDelta}. Clients
+ * verify the data themselves. Only peers with the cluster key pass the TLS handshake.
  */
 public final class BlobServer implements AutoCloseable {
-  /** Longest line either side sends. */
+  /** The maximum length of a request or reply line. */
   static final int LINE_BYTES_MAX = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(BlobServer.class);
@@ -51,7 +49,7 @@ public final class BlobServer implements AutoCloseable {
 
   private static final long ACCEPT_PAUSE_NANOS = 100_000_000;
 
-  /** So many may want to connect at the same moment, as when an array begins everywhere. */
+  /** Large enough for all hosts to connect at once, as when an array starts. */
   private static final int BACKLOG = 1024;
 
   private final Supplier<SSLContext> key;
@@ -83,19 +81,21 @@ public final class BlobServer implements AutoCloseable {
     this.places = new Semaphore(settings.connectionsMax());
   }
 
-  /** Serves whom it is given, at {@link #serve}. */
+  /**
+   * Creates a server without a port of its own, which receives connections through {@link #serve}.
+   */
   public static BlobServer create(
       Supplier<SSLContext> key, BlobStore blobs, StreamSettings settings, Attachments attachments) {
     return new BlobServer(key, blobs, settings, attachments);
   }
 
   /**
-   * One that listens by itself.
+   * Creates a server that listens on its own port.
    *
-   * @param address where; port 0 lets the system choose
-   * @param key the cluster's key, asked for with each connection: both sides must have it
+   * @param address the address to bind; port 0 selects a free port
+   * @param key supplies the TLS context with the cluster key for each connection
    * @param attachments the attached programs of this node
-   * @throws UncheckedIOException if it can't listen there
+   * @throws UncheckedIOException if the address cannot be bound
    */
   public static BlobServer start(
       InetSocketAddress address,
@@ -109,10 +109,10 @@ public final class BlobServer implements AutoCloseable {
   }
 
   /**
-   * Listens at a port of its own, unless it does already.
+   * Starts listening on a dedicated port, unless already listening.
    *
-   * @return the address in use
-   * @throws UncheckedIOException if it can't listen there
+   * @return the bound address
+   * @throws UncheckedIOException if the address cannot be bound
    */
   public synchronized InetSocketAddress listen(InetSocketAddress address) {
     if (listening != null) {
@@ -136,12 +136,12 @@ public final class BlobServer implements AutoCloseable {
     files = service;
   }
 
-  /** The attached programs of this node. */
+  /** Returns the attached programs of this node. */
   public Attachments attachments() {
     return attachments;
   }
 
-  /** The address in use. */
+  /** Returns the bound address. */
   public synchronized InetSocketAddress address() {
     return (InetSocketAddress) listening.getLocalSocketAddress();
   }
@@ -154,7 +154,7 @@ public final class BlobServer implements AutoCloseable {
         if (!closed) {
           LOG.warn("event=blob-accept-failed reason=\"{}\"", e.getMessage());
         }
-        // With no descriptors left it would fail again at once.
+        // Avoid spinning when file descriptors are exhausted.
         LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
       }
     }
@@ -167,7 +167,7 @@ public final class BlobServer implements AutoCloseable {
     return socket;
   }
 
-  /** Serves a connection; returns at once. */
+  /** Serves a connection on a new virtual thread. */
   public void serve(Socket socket) {
     open.add(socket);
     Thread.ofVirtual().name("blob-connection").start(() -> converse(socket));
@@ -191,7 +191,7 @@ public final class BlobServer implements AutoCloseable {
           files.serve(line, in, out, plain);
           return;
         }
-        // Only while it is served: hundreds of hosts keep a connection that they may need again.
+        // A permit covers one request, because hundreds of hosts keep idle connections.
         places.acquire();
         try {
           if (!answer(line, out)) {
@@ -202,7 +202,7 @@ public final class BlobServer implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // An idle connection, a client that left, or one without the key: nothing to mend here.
+      // Expected after an idle timeout, a disconnect, or a client without the cluster key.
       LOG.debug("event=blob-connection-ended reason=\"{}\"", e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -211,7 +211,7 @@ public final class BlobServer implements AutoCloseable {
     }
   }
 
-  /** Whether the connection is still in step. */
+  /** Serves one request, and returns true if the connection can be reused. */
   private boolean answer(String line, OutputStream out) throws IOException {
     Matcher comparison = COMPARISON.matcher(line);
     if (comparison.matches()) {
@@ -242,7 +242,7 @@ public final class BlobServer implements AutoCloseable {
         int count = file.read(chunk, at);
         if (count < 0) {
           return false;
-        } // deleted and cut meanwhile: the client asks again
+        } // An early EOF means that the blob was deleted and truncated; the client retries.
         out.write(chunk.array(), 0, (int) Math.min(count, left));
         at += count;
         left -= count;
@@ -275,7 +275,7 @@ public final class BlobServer implements AutoCloseable {
     out.flush();
   }
 
-  /** A line without its end; null where the stream ends. */
+  /** Reads a line without its terminator, or returns null at EOF. */
   static String readLine(InputStream in) throws IOException {
     StringBuilder line = new StringBuilder();
     for (int next = in.read(); next != '\n'; next = in.read()) {

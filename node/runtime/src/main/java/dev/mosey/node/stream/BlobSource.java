@@ -6,22 +6,22 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** Brings blobs into this node's store. */
+/** Fetches blobs into this node's store. */
 @FunctionalInterface
 public interface BlobSource {
   /**
-   * Fetches a blob unless it is here.
+   * Fetches a blob unless it is already local.
    *
-   * @param from who may have it, in the order in which they are asked
-   * @return completed when it is whole, checked and durable here; fails with a message of one line
-   *     that says what each of them answered
+   * @param from the nodes to try, in order
+   * @return completes when the blob is verified and durable; fails with a one-line message that
+   *     lists each node's error
    */
   CompletionStage<Blob> fetch(List<NodeName> from, Blob blob);
 
   /**
-   * The same for one whose older self was brought here before: only what differs comes.
+   * Fetches a blob by transferring only its differences from a pre-copied base.
    *
-   * @param base closed by this, whatever comes of it
+   * @param base always closed by this method
    */
   default CompletionStage<Blob> fetch(List<NodeName> from, Blob blob, BaseCopy base) {
     base.close();
@@ -29,10 +29,10 @@ public interface BlobSource {
   }
 
   /**
-   * Begins to bring a blob that may change before it is wanted.
+   * Starts pre-copying the base of a blob that will be fetched later.
    *
-   * @param file where to; it must not exist
-   * @return null when that can't be done now
+   * @param file the destination, which must not exist
+   * @return null if no pre-copy can be started now
    */
   default BaseCopy copy(NodeName from, Blob base, Path file) {
     return null;

@@ -8,29 +8,31 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * What turns an older blob into a newer one: what differs, each part as its position, its length
- * and its bytes; position -1 ends them. Pages are compared where they lie, so what moves all that
- * follows it makes all of that differ. Who applies them checks what comes out of it.
+ * Encodes the differences between an older and a newer blob as records of position, length and
+ * bytes, terminated by position -1. Pages are compared at equal offsets, so an insertion makes all
+ * later pages differ. The receiver must verify the result.
  */
 public final class BlockDelta {
   static final int BLOCK_BYTES = 64 * 1024;
 
-  /** What a program changes is scattered over its memory. */
+  /**
+   * The unit of comparison is small, because a program's writes are scattered across its memory.
+   */
   private static final int PAGE_BYTES = 4 * 1024;
 
   private static final long END = -1;
 
-  /** After so many equal bytes a block without any is a sign of life. */
+  /** In an unchanged region, an empty record is sent at this interval as a keepalive. */
   private static final long SILENCE_BYTES = 4L << 20;
 
   private BlockDelta() {}
 
   /**
-   * Writes them.
+   * Writes the delta.
    *
-   * @param older null when it is not known: then everything differs
-   * @param known so many of its first bytes the other side has
-   * @return how many bytes differ, counted in pages
+   * @param older the base, or null to send everything
+   * @param known the length of the base's prefix that the receiver has
+   * @return the number of changed bytes, at page granularity
    */
   static long write(FileChannel newer, FileChannel older, long known, DataOutputStream out)
       throws IOException {
@@ -73,16 +75,16 @@ public final class BlockDelta {
     out.write(bytes, from, count);
   }
 
-  /** Whether the page that begins there is the same in both, as far as there is one. */
+  /** Compares the page at the given offset, which may be a partial last page. */
   private static boolean isSame(ByteBuffer now, ByteBuffer before, int at, int length) {
     int count = Math.min(PAGE_BYTES, length - at);
     return at + count <= before.limit() && now.slice(at, count).equals(before.slice(at, count));
   }
 
   /**
-   * How many bytes differ, counted in pages.
+   * Estimates the number of changed bytes, at page granularity.
    *
-   * @param blocksMax of more blocks so many are compared, evenly spread, and stand for all
+   * @param blocksMax the maximum number of blocks to compare; larger files are sampled evenly
    */
   public static long count(FileChannel newer, FileChannel older, int blocksMax) throws IOException {
     ByteBuffer now = ByteBuffer.allocateDirect(BLOCK_BYTES);
@@ -101,7 +103,8 @@ public final class BlockDelta {
   }
 
   /**
-   * The block at that position, as far as there is one before the end; false when there is none.
+   * Reads the block at the given position, stopping at {@code end} or EOF. Returns false if it is
+   * empty.
    */
   private static boolean fill(ByteBuffer block, FileChannel from, long at, long end)
       throws IOException {
@@ -114,9 +117,9 @@ public final class BlockDelta {
   }
 
   /**
-   * Applies them to a file that holds the known part of the older one.
+   * Applies a delta to a file that holds a prefix of the base.
    *
-   * @param length of the newer one: nothing is written beyond it, and the file ends there
+   * @param length the newer blob's length, which bounds all writes and becomes the file's size
    */
   static void apply(DataInputStream in, FileChannel file, long length) throws IOException {
     byte[] bytes = new byte[BLOCK_BYTES];

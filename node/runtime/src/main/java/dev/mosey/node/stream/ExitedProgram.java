@@ -1,6 +1,9 @@
 package dev.mosey.node.stream;
 
-/** One of which only its last output and its end are left for its client. */
+/**
+ * A no-op stand-in for a program that exited before a handover, and whose client still needs its
+ * last output and exit status.
+ */
 record ExitedProgram(boolean hasTerminal, boolean readsItself) implements Attachment.Program {
   ExitedProgram(StreamHandoverState left) {
     this(left.terminal(), left.readsItself());

@@ -7,8 +7,8 @@ import java.io.InputStream;
 import java.net.Socket;
 
 /**
- * A socket to put TLS on, which takes all that has come in one go. The JDK's TLS asks the socket
- * twice for each record of 16 KiB, and gives its reader one record at a time.
+ * A buffered socket to place under TLS. The JDK's TLS implementation reads the socket twice per 16
+ * KiB record and returns one record at a time; this class batches both.
  */
 final class ReadAheadSocket extends Socket {
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -23,14 +23,17 @@ final class ReadAheadSocket extends Socket {
     return in;
   }
 
-  /** What comes over this TLS socket on top of it, as many records at a time as are there. */
+  /**
+   * Returns a stream that reads all available records at once from the TLS socket layered on this
+   * one.
+   */
   InputStream buffered(Socket secure) throws IOException {
     InputStream below = getInputStream();
     InputStream eager =
         new FilterInputStream(secure.getInputStream()) {
           @Override
           public int available() throws IOException {
-            // Of a record that has begun to come the rest is on its way.
+            // A partly received record counts as available, since the rest is already in transit.
             int ready = super.available();
             return ready > 0 ? ready : below.available();
           }

@@ -3,13 +3,13 @@ package dev.mosey.node.stream;
 import java.net.InetSocketAddress;
 
 /**
- * Where a node serves streams.
+ * The endpoint at which a node serves streams.
  *
- * @param address of it
- * @param shared whether remoting is at the same port, so that {@link #MARK} comes first; nodes of
- *     the first release have a port for streams alone
+ * @param address the host and port
+ * @param shared true if the port is shared with remoting, so that {@link #MARK} must be sent first;
+ *     nodes of the first release use a dedicated port
  */
 public record StreamEndpoint(InetSocketAddress address, boolean shared) {
-  /** First byte of a connection for streams at a shared port. */
+  /** The first byte of a stream connection on a shared port. */
   public static final byte MARK = 'S';
 }

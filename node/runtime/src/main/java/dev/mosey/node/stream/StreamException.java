@@ -2,21 +2,24 @@ package dev.mosey.node.stream;
 
 import java.io.IOException;
 
-/** A blob or a stream could not be had from another node; the message is one line for a user. */
+/**
+ * Thrown if a blob or stream cannot be obtained from another node. The message is a single line for
+ * users.
+ */
 public final class StreamException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final boolean lasting;
 
   /**
-   * @param lasting whether asking the same node again would give the same answer
+   * @param lasting true if retrying the same node would fail in the same way
    */
   StreamException(String message, boolean lasting, Throwable cause) {
     super(message, cause);
     this.lasting = lasting;
   }
 
-  /** Whether asking the same node again would give the same answer. */
+  /** Returns true if retrying the same node would fail in the same way. */
   public boolean lasting() {
     return lasting;
   }

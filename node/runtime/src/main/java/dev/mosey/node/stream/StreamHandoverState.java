@@ -5,22 +5,22 @@ import dev.mosey.protocol.job.Exit;
 import java.util.List;
 
 /**
- * What the next daemon of this node needs to go on with the streams.
+ * The state needed to resume an attached program's streams after a daemon handover or a migration.
  *
- * @param id whose they are
- * @param output what the client has not acknowledged, in the order of its arrival
- * @param stdout how much of it there was in all
- * @param stderr the same
- * @param input what the program has not been given
- * @param inputReceived how much there was in all
- * @param inputEnds whether that is all that will come
- * @param inputEnded whether the program was told so
- * @param terminal whether its streams are a terminal
- * @param readsItself whether its standard input is its client's own
- * @param stops how often it has stopped
- * @param detached whether it goes on without a client
- * @param unread whether nobody will come for its output any more
- * @param exit how it has ended, or null
+ * @param id the task
+ * @param output the unacknowledged output, in order of arrival
+ * @param stdout the total bytes written to stdout
+ * @param stderr the total bytes written to stderr
+ * @param input the input not yet delivered to the program
+ * @param inputReceived the total input bytes received
+ * @param inputEnds true if the client has sent EOF
+ * @param inputEnded true if EOF has been delivered to the program
+ * @param terminal true if the streams are a terminal
+ * @param readsItself true if the program reads its client's stdin directly
+ * @param stops how many times the program has stopped
+ * @param detached true if the program may keep running without a client
+ * @param unread true if output is discarded because the client is gone
+ * @param exit the exit status, or null
  */
 public record StreamHandoverState(
     ProcessId id,
@@ -37,7 +37,7 @@ public record StreamHandoverState(
     boolean detached,
     boolean unread,
     Exit exit) {
-  /** The same for a program that goes on with a new pipe, whose end it has not been told. */
+  /** Returns a copy for a restored program, whose new stdin pipe has not received EOF yet. */
   public StreamHandoverState elsewhere() {
     return new StreamHandoverState(
         id,
@@ -57,11 +57,11 @@ public record StreamHandoverState(
   }
 
   /**
-   * A part of what the program wrote.
+   * A piece of the program's output.
    *
-   * @param stream 0 = stdout, 1 = stderr
-   * @param offset of its first byte
-   * @param bytes at least one
+   * @param stream 0 for stdout, 1 for stderr
+   * @param offset the stream offset of the first byte
+   * @param bytes the data; never empty
    */
   public record Chunk(int stream, long offset, byte[] bytes) {
     long end() {

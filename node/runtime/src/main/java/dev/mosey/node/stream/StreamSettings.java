@@ -6,15 +6,15 @@ import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
- * Bounds of the blob connections: section {@code mosd.stream} of {@code host-reference.conf}, where
- * each is explained.
+ * Limits for stream connections, from the section {@code mosd.stream}. Each setting is documented
+ * in {@code host-reference.conf}.
  *
- * @param connectionsMax requests for blobs served at once, 1 to 4096
- * @param idle a connection that asks for nothing for so long is closed
- * @param stall a transfer that makes no progress for so long is broken off and resumed
- * @param fetchesMax blobs fetched at once, 1 to 256
- * @param attempts how often a broken fetch is resumed before it is given up, 1 to 100
- * @param attached bounds of programs with a client
+ * @param connectionsMax the number of blob requests served concurrently, 1 to 4096
+ * @param idle the time without a request after which a connection is closed
+ * @param stall the time without progress after which a transfer reconnects
+ * @param fetchesMax the number of blobs fetched concurrently, 1 to 256
+ * @param attempts the number of consecutive failures after which a fetch is abandoned, 1 to 100
+ * @param attached the limits for attached programs
  */
 public record StreamSettings(
     int connectionsMax,
@@ -24,13 +24,12 @@ public record StreamSettings(
     int attempts,
     Attached attached) {
   /**
-   * Bounds of programs whose streams a client holds: section {@code attached}.
+   * Limits for programs with an attached client, from the section {@code attached}.
    *
-   * @param patience how long such a program goes on without its client, 1 s to 1 day
-   * @param grace how long it may take to end when it was hung up on, 0 to 1 hour
-   * @param kept how long its end and last output are kept for its client, 1 s to 1 day
-   * @param windowBytes so much output is kept for its client before it stands still, 64 KiB to 1
-   *     GiB
+   * @param patience how long a program keeps running without its client, 1 s to 1 day
+   * @param grace how long a program may take to exit after SIGHUP, 0 to 1 hour
+   * @param kept how long the exit status and last output are retained for the client, 1 s to 1 day
+   * @param windowBytes the unacknowledged output at which a program blocks, 64 KiB to 1 GiB
    */
   public record Attached(Duration patience, Duration grace, Duration kept, int windowBytes) {
     private static Attached from(ConfigSection section) {
@@ -44,12 +43,12 @@ public record StreamSettings(
     }
   }
 
-  /** The defaults as shipped. */
+  /** Returns the built-in defaults. */
   public static StreamSettings defaults() {
     return from(ConfigFactory.empty());
   }
 
-  /** Reads {@code mosd.stream}; what is wrong goes to the problems of the section. */
+  /** Reads {@code mosd.stream}, and records invalid values as problems of the section. */
   public static StreamSettings from(ConfigSection mosd) {
     ConfigSection section = mosd.in("stream");
     Duration least = Duration.ofMillis(100);
@@ -63,9 +62,9 @@ public record StreamSettings(
   }
 
   /**
-   * The same from any settings, filled with the defaults.
+   * Reads the settings from a configuration, with defaults for missing values.
    *
-   * @throws IllegalArgumentException with one line that names every problem
+   * @throws IllegalArgumentException with a one-line message that lists every problem
    */
   public static StreamSettings from(Config config) {
     return ConfigSection.checked(config, StreamSettings::from);

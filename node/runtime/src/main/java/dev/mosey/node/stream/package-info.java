@@ -1,6 +1,6 @@
 /**
- * Carries blobs (images, jars, environments, input files) from node to node over connections of
- * their own, apart from the messages, so that a large image delays no heartbeat. Mutual TLS with
- * the cluster's key; blocking I/O on virtual threads.
+ * Transfers blobs (images, jars, environments, input files) between nodes. The connections are
+ * separate from messaging, so that a large image cannot delay heartbeats. They use mutual TLS with
+ * the cluster key, and blocking I/O on virtual threads.
  */
 package dev.mosey.node.stream;

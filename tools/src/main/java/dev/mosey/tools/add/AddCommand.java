@@ -39,7 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
-/** {@code moskey add}: other machines become nodes of the cluster, side by side. */
+/** {@code moskey add}: adds other machines to the cluster over ssh, several in parallel. */
 public final class AddCommand {
   private static final Option FILE =
       Option.value("-f, --file", "FILE", "Read more machines from FILE (- for stdin).")
@@ -60,7 +60,7 @@ public final class AddCommand {
   private static final int MACHINES_MOST = 1000;
   private static final double PATIENCE_SECONDS = 60;
 
-  /** For what a command does beside waiting. */
+  /** Added to the join timeout, to cover the remote script's other work. */
   private static final int MORE_SECONDS = 60;
 
   private final CommandContext run;
@@ -70,7 +70,7 @@ public final class AddCommand {
   private final KeyMaterial key;
   private final double patience;
 
-  /** Held while ssh may ask for a password: one after the other is typed. */
+  /** Held while ssh may prompt for a password, so that only one machine prompts at a time. */
   private final ReentrantLock keyboard = new ReentrantLock();
 
   private String invitation;
@@ -168,7 +168,10 @@ public final class AddCommand {
     }
   }
 
-  /** What runs there, with the launcher of this installation, which knows where Java may be. */
+  /**
+   * Builds the script for the remote machine. The script embeds this installation's launcher, which
+   * locates a Java runtime.
+   */
   private static byte[] script(LocalMachine here) {
     try {
       String launcher = here.installation() == null ? "" : here.installation().launcher();
@@ -283,7 +286,7 @@ public final class AddCommand {
     }
   }
 
-  /** Has the machine do what is to be done; the name of its node. */
+  /** Runs the step on the remote machine and returns the name of its node. */
   private String take(SshLogin login, RemoteMachine there, AddStep step) {
     String folder = step.copies() ? "mosey-" + here.installation().version() : "-";
     List<String> words = new ArrayList<>(List.of("--patience", patience + "s"));
@@ -340,7 +343,10 @@ public final class AddCommand {
         "run the command again; machines that have already joined are left unchanged");
   }
 
-  /** The same for all; who is reached first shows by which address this machine is reached. */
+  /**
+   * Returns the invitation, which all machines share. Without {@code --host}, the route to the
+   * first machine determines this machine's address.
+   */
   private synchronized String invitation(RemoteMachine there) {
     if (invitation == null) {
       String host = run.in().has(HOST) ? run.in().text(HOST) : towards(there.text("reached"));
@@ -349,7 +355,10 @@ public final class AddCommand {
     return invitation;
   }
 
-  /** This machine's address on the way to that one; null where another way is as good. */
+  /**
+   * Returns the local address on the route to a remote address, or null if there is no route or the
+   * address is loopback.
+   */
   private static String towards(String other) {
     try {
       InetAddress own =

@@ -4,13 +4,13 @@ import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.json.JsonValue;
 
 /**
- * What became of one machine.
+ * The result of adding one machine.
  *
- * @param there what it said of itself, as far as it was reached
- * @param step what was to be done; null where that was not known
- * @param node its name in the cluster; null where it has none
- * @param looked whether somebody only looked
- * @param failure null where all went well
+ * @param there the facts that the machine reported; empty if it was not reached
+ * @param step the chosen step; null after a failure
+ * @param node the machine's node name; null if it has none
+ * @param looked whether this was a dry run
+ * @param failure null on success
  */
 record AddResult(
     SshDestination to,
@@ -47,7 +47,7 @@ record AddResult(
     return cores + (cores == 1 ? " core, " : " cores, ") + gigabytes;
   }
 
-  /** As {@code joined: 8 cores, 32 GB}. */
+  /** Returns a summary such as {@code joined: 8 cores, 32 GB}. */
   @Override
   public String toString() {
     return switch (state()) {

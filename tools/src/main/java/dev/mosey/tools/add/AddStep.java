@@ -8,34 +8,34 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What is to be done on a machine: as little as makes it one of the cluster.
+ * The minimal action that makes a remote machine a node of the cluster.
  *
- * @param action what {@code there.sh} is told
- * @param copies whether Mosey is to be copied there first
- * @param node which of the user's nodes there is meant; null where there is none yet
+ * @param action the instruction for {@code there.sh}
+ * @param copies whether Mosey must be copied to the machine first
+ * @param node the name of the user's existing node on the machine, or null
  */
 record AddStep(Action action, boolean copies, String node) {
-  /** What {@code there.sh} does, by the same names. */
+  /** The instructions that {@code there.sh} accepts, which are sent in lower case. */
   enum Action {
-    /** Nothing: it is in the cluster. */
+    /** Does nothing, because the machine is already in the cluster. */
     STOP,
-    /** Awaits a node that was started and is not up yet. */
+    /** Waits for a node that has been started but is not up yet. */
     START,
-    /** Takes the invitation. */
+    /** Joins the cluster with the invitation. */
     JOIN,
-    /** Takes it for the machine's service, and starts that. */
+    /** Configures the machine's system service with the invitation, and starts the service. */
     SERVE
   }
 
   private static final Pattern VERSION = Pattern.compile("\\d+(\\.\\d+)*");
 
-  /** More than the installation itself: a node needs room for its own data too. */
+  /** Free space required in addition to the installation, for the node's data. */
   private static final int SPARE_MB = 200;
 
   /**
-   * Decides.
+   * Chooses the step for a machine.
    *
-   * @throws Failure when somebody must see to something there first
+   * @throws Failure if the user must first fix a problem on the machine
    */
   static AddStep of(RemoteMachine there, LocalMachine here, SshDestination to) {
     if (here.shared()) {
@@ -70,7 +70,10 @@ record AddStep(Action action, boolean copies, String node) {
             Action.JOIN, copies, node(there, "down").map(n -> n.text("name")).orElse(null));
   }
 
-  /** Whoever has the key of a shared cluster can act as anybody: it goes to root alone. */
+  /**
+   * Requires root and systemd. The key of a shared cluster allows impersonating any user, so only
+   * root may receive it.
+   */
   private static void refuseWhatCantServe(RemoteMachine there, SshDestination to) {
     if (!there.text("user").equals("0")) {
       throw Failure.refused(
@@ -89,14 +92,14 @@ record AddStep(Action action, boolean copies, String node) {
     return nodes.stream().filter(node -> node.text("state", "").equals(state)).findFirst();
   }
 
-  /** Whether there is no Mosey that runs, or an older one than here. */
+  /** True if the machine has no working Mosey, or an older version than the local one. */
   private static boolean lacks(RemoteMachine there, Installation here) {
     Matcher version = VERSION.matcher(RemoteMachine.firstLine(there.text("version")));
     boolean runs = there.text("version").contains(" of Mosey ");
     return !runs || here != null && version.find() && isOlder(version.group(), here.version());
   }
 
-  /** Whether one version comes before another, as far as their numbers tell. */
+  /** Compares only the numeric components of the two versions. */
   static boolean isOlder(String one, String other) {
     Matcher numbers = VERSION.matcher(other);
     String[] mine = one.split("\\.");

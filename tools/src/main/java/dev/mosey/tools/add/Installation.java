@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
-/** This installation of Mosey, to be copied to others; packed once, when the first one needs it. */
+/**
+ * The local Mosey installation, for copying to other machines. The archive is created once, on
+ * first use.
+ */
 final class Installation {
   private static final int BYTES_OF_MB = 1 << 20;
   private static final int PART = 1 << 16;
@@ -30,16 +33,16 @@ final class Installation {
   private FileChannel packed;
 
   /**
-   * Packs nothing yet.
+   * Does not create the archive yet.
    *
-   * @param home its directory
+   * @param home the installation directory
    */
   Installation(Path home, String version) {
     this.home = home;
     this.version = version;
   }
 
-  /** The one that this program belongs to, or null when it runs from somewhere else. */
+  /** Returns the installation of this program, or null if the program was not started from one. */
   static Installation running() {
     String home = System.getProperty("mosey.home");
     String version = Help.class.getPackage().getImplementationVersion();
@@ -52,23 +55,22 @@ final class Installation {
     return version;
   }
 
-  /** As {@code uname -s -m} says it. */
+  /** Returns the platform in the format of {@code uname -s -m}. */
   String system() {
     String machine = System.getProperty("os.arch");
     return "Linux " + (machine.equals("amd64") ? "x86_64" : machine);
   }
 
-  /** Whether it brings a Java of its own. */
+  /** True if the installation bundles a Java runtime. */
   boolean hasJava() {
     return Files.isExecutable(home.resolve("lib/java/bin/java"));
   }
 
-  /** The script that finds a Java for it. */
+  /** Returns the text of the launcher script, which locates a Java runtime. */
   String launcher() throws IOException {
     return Files.readString(home.resolve("bin/launch"));
   }
 
-  /** What it takes on a disk. */
   long megabytes() {
     try (Stream<Path> files = Files.walk(home)) {
       return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum()
@@ -79,7 +81,10 @@ final class Installation {
     }
   }
 
-  /** Caches belong to the Java for which they were made. */
+  /**
+   * The cache directory is included only with a bundled runtime, because its contents are specific
+   * to one JVM.
+   */
   private List<String> packing() {
     List<String> words = new ArrayList<>(List.of("tar", "-C", home.toString(), "-cf", "-"));
     if (!hasJava()) {
@@ -90,11 +95,12 @@ final class Installation {
   }
 
   /**
-   * Writes an archive of it, compressed with little effort: networks are quick too. The archive has
-   * no name, so that nothing stays whatever ends this process.
+   * Writes the installation as a tar.gz archive, with the fastest compression level because
+   * networks are fast. The temporary file is unlinked immediately, so that nothing is left behind
+   * if this process is killed.
    *
-   * @throws Failure when it can't be made
-   * @throws IOException when it is not taken
+   * @throws Failure if the archive cannot be created
+   * @throws IOException if writing to the stream fails
    */
   void copyTo(OutputStream out) throws IOException {
     FileChannel archive = packed();

@@ -3,13 +3,13 @@ package dev.mosey.tools.add;
 import java.util.Set;
 
 /**
- * What is known on the machine from which others are added.
+ * Facts about the machine that runs {@code moskey add}.
  *
- * @param installation that would be copied; null when there is none
- * @param fingerprint of the cluster's key
- * @param up the cluster's nodes that are up, by name
- * @param replaces whether the key of another cluster may go
- * @param shared whether several people share the cluster: its nodes are services of their machines
+ * @param installation the installation to copy, or null if there is none
+ * @param fingerprint the fingerprint of the cluster key
+ * @param up the names of the nodes that are up
+ * @param replaces whether another cluster's key may be overwritten
+ * @param shared whether the cluster is multi-user, so that its nodes run as system services
  */
 record LocalMachine(
     Installation installation,

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a machine has said of itself.
+ * The facts that a remote machine has reported.
  *
- * @param said values by the names that {@code there.sh} gives them
+ * @param said the values, keyed by the names that {@code there.sh} prints
  */
 record RemoteMachine(Map<String, String> said) {
   private static final int KB_OF_MB = 1024;
@@ -17,7 +17,7 @@ record RemoteMachine(Map<String, String> said) {
     return said.getOrDefault(name, "").strip();
   }
 
-  /** A number; 0 when it was not said. */
+  /** Returns 0 if the value is missing or not a number. */
   long number(String name) {
     String text = text(name);
     return text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
@@ -27,7 +27,7 @@ record RemoteMachine(Map<String, String> said) {
     return number(name) / KB_OF_MB;
   }
 
-  /** The user's own nodes there, as {@code mosixd status} shows them. */
+  /** Returns the user's nodes on the machine, as listed by {@code mosixd status}. */
   List<JsonValue> nodes() {
     try {
       return JsonText.parse(text("nodes")).get("items").items();
@@ -36,12 +36,12 @@ record RemoteMachine(Map<String, String> said) {
     }
   }
 
-  /** The first line of an answer of several, without the name of who said it. */
+  /** Returns the first line of tab-separated command output, without the program name prefix. */
   static String firstLine(String answer) {
     return answer.replaceFirst("\t.*", "").replaceFirst("^[a-z-]+: ", "").strip();
   }
 
-  /** The hint below it, or null. */
+  /** Returns the hint line of tab-separated command output, or null. */
   static String hint(String answer) {
     int at = answer.indexOf("\thint: ");
     return at < 0 ? null : answer.substring(at + "\thint: ".length()).replaceFirst("\t.*", "");

@@ -7,21 +7,21 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A machine as it is named for ssh. Neither part can be an option of ssh, or mean anything to a
- * shell through which the user's own settings may send it.
+ * A validated ssh destination. Neither the user nor the host can be mistaken for an ssh option, or
+ * be interpreted by a shell that the user's ssh configuration invokes.
  *
- * @param user who logs in, or "" for whom ssh chooses
- * @param host name, address, or what the user's settings of ssh call it
- * @param port of its ssh, or 0 for the one that ssh chooses
+ * @param user the login name, or "" for ssh's default
+ * @param host a host name, an address, or an alias from the ssh configuration
+ * @param port the ssh port, or 0 for ssh's default
  */
 record SshDestination(String user, String host, int port) {
   private static final Pattern USER =
       Pattern.compile("[\\p{L}\\p{N}_.+@][\\p{L}\\p{N}_.+@\\\\-]*(?<!\\\\)");
 
   /**
-   * As {@code [USER@]HOST[:PORT]}, also with {@code ssh://} before it.
+   * Parses {@code [USER@]HOST[:PORT]}, with an optional {@code ssh://} prefix.
    *
-   * @throws Failure wrong usage
+   * @throws Failure if the destination is malformed
    */
   static SshDestination parse(String typed) {
     String text = typed.strip().replaceFirst("^ssh://([^/]+)/?$", "$1");
@@ -42,7 +42,7 @@ record SshDestination(String user, String host, int port) {
     return Failure.usage("invalid ssh destination '" + typed + "'", "write [USER@]HOST[:PORT]");
   }
 
-  /** The words of ssh that lead there, behind its other options. */
+  /** Returns the ssh arguments for this destination, which must follow all other options. */
   List<String> words() {
     List<String> words = new ArrayList<>();
     if (port > 0) {
@@ -55,12 +55,12 @@ record SshDestination(String user, String host, int port) {
     return words;
   }
 
-  /** What a person would type to log in there. */
+  /** Returns the command with which the user can log in manually. */
   String command() {
     return "ssh " + (port > 0 ? "-p " + port + " " : "") + account();
   }
 
-  /** Without the port. */
+  /** Returns {@code [USER@]HOST}, without the port. */
   String account() {
     return (user.isEmpty() ? "" : user + "@") + host;
   }

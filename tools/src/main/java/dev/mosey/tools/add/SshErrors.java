@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Why ssh did not get in, in words for whoever adds many machines at once. */
+/** Translates ssh's login errors into one-line messages with hints. */
 final class SshErrors {
   private static final Pattern NO_WAY =
       Pattern.compile("connect to host \\S+ port (\\d+): (.*)", Pattern.CASE_INSENSITIVE);
@@ -14,17 +14,20 @@ final class SshErrors {
 
   private SshErrors() {}
 
-  /** Whether a person at a terminal could get in: by a password, or by knowing the machine. */
+  /**
+   * True if an interactive login could succeed, by entering a password or accepting an unknown host
+   * key.
+   */
   static boolean wantsPerson(List<String> said) {
     return !has(said, "HOST IDENTIFICATION HAS CHANGED")
         && (has(said, "Permission denied (") || has(said, "Host key verification failed"));
   }
 
   /**
-   * What became of a login.
+   * Describes a failed login.
    *
-   * @param said by ssh on standard error, and by the other side
-   * @param asked whether somebody was there to be asked for a password
+   * @param said ssh's standard error and any output of the remote login
+   * @param asked whether ssh was allowed to prompt for a password
    */
   static Failure of(SshDestination to, List<String> said, boolean asked) {
     if (has(said, "HOST IDENTIFICATION HAS CHANGED")) {

@@ -19,13 +19,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One connection of the user's own ssh, with their settings, agent and known hosts, over which
- * {@code there.sh} is told what to do. So whoever has to type a password does it once.
+ * An ssh session that runs {@code there.sh} and sends it instructions. The session uses the user's
+ * own ssh configuration, agent and known hosts. All steps share one connection, so a password is
+ * entered only once.
  */
 final class SshLogin implements AutoCloseable {
   private static final String BEGINS = "mosey-add 1";
 
-  /** What was said last is what counts; more may be some account's greeting. */
+  /** Only the last diagnostic lines are kept; earlier ones may be a login banner. */
   private static final int LINES_MOST = 50;
 
   private static final int LINE_MOST = 1 << 16;
@@ -40,11 +41,11 @@ final class SshLogin implements AutoCloseable {
   private volatile PrintStream terminal;
 
   /**
-   * Begins to log in.
+   * Starts ssh and sends the script.
    *
-   * @param program ssh
-   * @param environment of the caller
-   * @param terminal takes what ssh says while it asks for a password; null: it asks for none
+   * @param program the path of ssh
+   * @param environment the caller's environment
+   * @param terminal receives ssh's messages during an interactive login; null disables prompts
    */
   SshLogin(
       Path program,
@@ -66,8 +67,8 @@ final class SshLogin implements AutoCloseable {
       words.addAll(List.of("-o", option));
     }
     words.addAll(to.words());
-    // Reads the script from its own input, byte by byte, so that the rest is left to the script. No
-    // shell that a user may have finds anything to change in this line.
+    // dd reads the script from standard input byte by byte, which leaves the remaining input for
+    // the script. The quoting works in any login shell.
     words.add("exec sh -c 'eval \"$(dd bs=1 count=%d 2>/dev/null)\"'".formatted(script.length));
     ProcessBuilder builder = new ProcessBuilder(words);
     builder.environment().clear();
@@ -81,7 +82,7 @@ final class SshLogin implements AutoCloseable {
     tell(script);
   }
 
-  /** Keeps what ssh says, and shows it where somebody types a password. */
+  /** Collects ssh's standard error, and echoes it to the terminal during an interactive login. */
   private void listen() {
     try (InputStream err = new BufferedInputStream(ssh.getErrorStream())) {
       for (String line = line(err); line != null; line = line(err)) {
@@ -93,7 +94,7 @@ final class SshLogin implements AutoCloseable {
         }
       }
     } catch (IOException ended) {
-      // So has what it could say.
+      // ssh has exited, so there is no more output.
     }
   }
 
@@ -108,9 +109,9 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  /** Waits until it is in, or has ended. */
+  /** Waits until the remote script has started. Returns false if ssh exits or times out first. */
   boolean isIn() {
-    // Whoever types has the time that the other side gives them.
+    // An interactive login is limited only by the server's own timeout.
     String line = terminal == null ? next(TO_LOOK) : next(null);
     while (line != null && !line.equals(BEGINS)) {
       remember(line);
@@ -120,7 +121,7 @@ final class SshLogin implements AutoCloseable {
     return line != null;
   }
 
-  /** What the machine says of itself. */
+  /** Reads the facts that the remote script reports. They are empty if the connection was lost. */
   RemoteMachine there() {
     Map<String, String> facts = new HashMap<>();
     String line = next(TO_LOOK);
@@ -138,31 +139,33 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  /** Says something to the script; whether it still listens shows in its answer. */
+  /** Writes to the remote script. A closed connection is detected when the response is read. */
   void tell(byte[] text) {
     try {
       in.write(text);
       in.flush();
     } catch (IOException ended) {
-      // It has said why.
+      // The reason appears in the response or in the diagnostics.
     }
   }
 
-  /** Hands over the installation. */
   void copy(Installation installation) {
     try {
       installation.copyTo(in);
     } catch (IOException ended) {
-      // The same.
+      // The reason appears in the response or in the diagnostics.
     }
   }
 
-  /** What came of it: {@code answer} or {@code failed}; neither when the connection was lost. */
+  /**
+   * Closes the script's input and reads its response, which has the key {@code answer} or {@code
+   * failed}, or neither if the connection was lost.
+   */
   RemoteMachine answer(Duration most) {
     try {
       in.close();
     } catch (IOException ended) {
-      // The same.
+      // The reason appears in the response or in the diagnostics.
     }
     Map<String, String> facts = new HashMap<>();
     String line = next(most);
@@ -173,7 +176,10 @@ final class SshLogin implements AutoCloseable {
     return new RemoteMachine(Map.copyOf(facts));
   }
 
-  /** What ssh has said, and whoever it met; all of it once that has ended. */
+  /**
+   * Returns the messages of ssh and of the remote login. Waits briefly for ssh to exit, so that
+   * they are complete.
+   */
   List<String> said() {
     try {
       if (ssh.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
@@ -187,7 +193,10 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  /** The next line of the script; null when there is none, or none in time. */
+  /**
+   * Returns the script's next line, or null at the end of input. If the timeout expires, kills ssh
+   * and returns null. A null timeout waits indefinitely.
+   */
   private String next(Duration most) {
     if (most == null) {
       return nextOrNull();
@@ -215,7 +224,10 @@ final class SshLogin implements AutoCloseable {
     }
   }
 
-  /** A line without its end, and no more of it than anybody needs. */
+  /**
+   * Reads a line without its terminator, truncating very long lines. Returns null at the end of
+   * input.
+   */
   private static String line(InputStream from) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     int next = from.read();

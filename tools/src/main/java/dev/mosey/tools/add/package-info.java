@@ -1,2 +1,2 @@
-/** {@code moskey add}: brings Mosey and the cluster's key to other machines over ssh. */
+/** {@code moskey add}: installs Mosey and the cluster key on other machines over ssh. */
 package dev.mosey.tools.add;

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A user's configuration file, read and changed by the node's own reader of settings in a process
- * of its own ({@code libexec/configure}): the tools know nothing of a node's settings.
+ * A user's configuration file. The tools do not know the node's settings, so the file is read and
+ * updated by the node's own parser, in a helper process ({@code libexec/configure}).
  */
 public final class Configuration {
   private final CommandContext run;
@@ -28,23 +28,23 @@ public final class Configuration {
   }
 
   /**
-   * Reads it.
+   * Reads and validates the file.
    *
-   * @param file which, or null for the one that nodes started by {@code mosixd start} read
-   * @param keys what to look up
-   * @throws Failure when there is a fault in it; all faults have been said then
+   * @param file the file, or null for the default file of {@code mosixd start}
+   * @param keys the settings to look up
+   * @throws Failure if the file is invalid; all errors are reported
    */
   public static Configuration read(CommandContext run, Path file, List<String> keys) {
     return ask(run, file, new JsonValue.Members().put("get", keys));
   }
 
   /**
-   * Changes it, if the whole of it is right then.
+   * Updates the file, provided that the whole result is valid.
    *
-   * @param file which, or null for the one that nodes started by {@code mosixd start} read
-   * @param values by key, each a text or a list of texts
-   * @throws Failure when there would be a fault in it; all faults have been said then, and nothing
-   *     has changed
+   * @param file the file, or null for the default file of {@code mosixd start}
+   * @param values the new values by key, each a string or a list of strings
+   * @throws Failure if the result would be invalid; all errors are reported and the file is
+   *     unchanged
    */
   public static Configuration change(CommandContext run, Path file, Map<String, Object> values) {
     JsonValue.Members set = new JsonValue.Members();
@@ -69,7 +69,10 @@ public final class Configuration {
     return read;
   }
 
-  /** Ends the tool with all of these: a line each, or as one error in JSON. */
+  /**
+   * Prints all errors but the last, and throws the last. In JSON mode, throws one combined error.
+   * Does nothing if the list is empty.
+   */
   static void throwAll(CommandContext run, List<Failure> faults) {
     if (faults.isEmpty()) {
       return;
@@ -136,27 +139,26 @@ public final class Configuration {
     return found;
   }
 
-  /** Which file it is. */
+  /** Returns the path of the file. */
   public String file() {
     return answer.text("file");
   }
 
-  /** Whether there is such a file now. */
   public boolean exists() {
     return answer.isTrue("exists");
   }
 
-  /** Whether it says something else than before. */
+  /** True if the update changed the file's content. */
   public boolean changed() {
     return answer.isTrue("changed");
   }
 
-  /** Whether the file sets this key. */
+  /** True if the file sets this key explicitly. */
   public boolean sets(String key) {
     return value(key).isTrue("set");
   }
 
-  /** A value as text, a list with commas. */
+  /** Returns a value as text. Lists are comma-separated. */
   public String text(String key) {
     JsonValue value = value(key).get("value");
     if (value instanceof JsonValue.Items) {
@@ -165,7 +167,7 @@ public final class Configuration {
     return value.isNull() ? "" : value.asText() == null ? value.toString() : value.asText();
   }
 
-  /** A value that is a list. */
+  /** Returns a value as a list. */
   public List<String> texts(String key) {
     JsonValue value = value(key).get("value");
     if (value instanceof JsonValue.Items) {
@@ -174,12 +176,12 @@ public final class Configuration {
     return text(key).isEmpty() ? List.of() : List.of(text(key).split(" *, *"));
   }
 
-  /** The environment variable that wins over the file, or null. */
+  /** Returns the name of the environment variable that overrides the file, or null. */
   public String variable(String key) {
     return value(key).text("variable");
   }
 
-  /** All that is known of a key. */
+  /** Returns the helper's entry for a key: the value and its source. */
   JsonValue value(String key) {
     return answer.get("values").get(key);
   }

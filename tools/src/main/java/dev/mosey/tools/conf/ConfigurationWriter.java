@@ -10,14 +10,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes a configuration, and prints what it is.
+ * Updates the configuration file and prints the result for {@code mosconf}.
  *
- * @param run whose
- * @param file which, or null for the usual one
- * @param imported what came of MOSIX's files
+ * @param file the file, or null for the default
+ * @param imported the result of importing MOSIX files
  */
 record ConfigurationWriter(CommandContext run, Path file, ImportResult imported) {
-  /** Prints what is now; nothing has changed. */
+  /** Prints the current settings without changing them. */
   int show(Configuration read) {
     List<String> keys = Mosconf.SETTINGS.stream().map(Mosconf.Setting::key).toList();
     switch (run.mode()) {
@@ -38,7 +37,7 @@ record ConfigurationWriter(CommandContext run, Path file, ImportResult imported)
     return 0;
   }
 
-  /** Says that there was nothing to set. */
+  /** Reports that there was nothing to set. */
   int nothing(Configuration read) {
     if (run.mode().forPeople()) {
       remarks();
@@ -49,7 +48,7 @@ record ConfigurationWriter(CommandContext run, Path file, ImportResult imported)
     return 0;
   }
 
-  /** Sets these, prints what came of it. */
+  /** Writes the values and prints the result. */
   int write(Map<String, Object> values) {
     Configuration written = Configuration.change(run, file, values);
     print(written, new ArrayList<>(values.keySet()));

@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** What came of MOSIX's files, and with it what was typed. Not safe for use by several threads. */
+/**
+ * Accumulates the settings imported from MOSIX files and those given on the command line. Not
+ * thread-safe.
+ */
 final class ImportResult {
   private final Map<String, Object> values = new LinkedHashMap<>();
   private final List<String> taken = new ArrayList<>();
   private final List<String> leftOut = new ArrayList<>();
   private final List<Failure> faults = new ArrayList<>();
 
-  /** Takes a file in, read in this way. */
+  /** Reads a file with the given parser and merges its results. */
   void take(CommandContext run, String file, BiConsumer<MosixFile, List<String>> how) {
     MosixFile read = new MosixFile(file, Runtime.getRuntime().availableProcessors());
     how.accept(read, new FileArgument(run.caller(), file).lines());
@@ -26,22 +29,21 @@ final class ImportResult {
     faults.addAll(read.faults());
   }
 
-  /** By key; what is put in here later wins. */
+  /** Returns the mutable map of settings by key. Later entries override earlier ones. */
   Map<String, Object> values() {
     return values;
   }
 
-  /** What became of lines that were taken. */
+  /** Returns a message for each imported entry. */
   List<String> taken() {
     return taken;
   }
 
-  /** What was not taken, and why. */
+  /** Returns a message with the reason for each ignored entry. */
   List<String> leftOut() {
     return leftOut;
   }
 
-  /** What is wrong. */
   List<Failure> faults() {
     return faults;
   }

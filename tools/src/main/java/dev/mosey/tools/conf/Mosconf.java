@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** {@code mosconf}: the configuration of a user's nodes, by questions or by flags. */
+/** {@code mosconf}: edits the configuration of a user's nodes, interactively or through options. */
 public final class Mosconf {
   private static final Option FILE =
       Option.value(
@@ -31,7 +31,7 @@ public final class Mosconf {
               "--import-freeze", "FILE", "Import the supported settings from a MOSIX freeze.conf.")
           .of(Values.FILE);
 
-  /** What is asked for, in this order; each is a flag as well. */
+  /** The settings in prompt order. Each also has a command-line option. */
   static final List<Setting> SETTINGS =
       List.of(
           new Setting(
@@ -111,14 +111,14 @@ public final class Mosconf {
               false));
 
   /**
-   * Something that can be asked for.
+   * A setting that {@code mosconf} prompts for.
    *
-   * @param key its setting
-   * @param option its flag
-   * @param list whether it can be several
+   * @param key the configuration key
+   * @param option the equivalent command-line option
+   * @param list whether the setting takes multiple values
    */
   record Setting(String key, Option option, boolean list) {
-    /** What was typed, as a value of the setting: {@code -} is no one at all. */
+    /** Converts user input to the setting's value. For a list, {@code -} means empty. */
     Object value(List<String> typed, CommandContext run) {
       if (list) {
         List<String> all = new ArrayList<>();
@@ -131,7 +131,7 @@ public final class Mosconf {
       }
       String text = typed.getLast().strip();
       boolean relative = key.equals("mosd.data") && !text.equals("auto") && !text.startsWith("~");
-      // A daemon's own directory is another one.
+      // The daemon has a different working directory, so the path must be absolute.
       return relative ? run.caller().file(text).toString() : text;
     }
   }

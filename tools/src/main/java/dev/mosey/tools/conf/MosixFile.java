@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Translates {@code queue.conf} and {@code freeze.conf} of MOSIX: into settings what has an equal
- * here, and line by line into a reason what has none. Not safe for use by several threads.
+ * Translates MOSIX's {@code queue.conf} and {@code freeze.conf} into settings. Each entry without
+ * an equivalent is reported with a reason. Not thread-safe.
  */
 final class MosixFile {
   private static final String FREEZE = "mosd.schedule.freeze.";
@@ -28,37 +28,37 @@ final class MosixFile {
   private int line;
 
   /**
-   * A reader.
+   * Creates a parser.
    *
-   * @param name of the file, for messages
-   * @param processors of this machine: MOSIX counts some things for each of them
+   * @param name the file name, for messages
+   * @param processors this machine's CPU count, because some MOSIX limits are per CPU
    */
   MosixFile(String name, int processors) {
     this.name = name;
     this.processors = processors;
   }
 
-  /** The settings that come of it, by key. */
+  /** Returns the resulting settings by key. */
   Map<String, Object> values() {
     return values;
   }
 
-  /** What became of the lines that were taken. */
+  /** Returns a message for each imported entry. */
   List<String> taken() {
     return taken;
   }
 
-  /** What was not taken, and why. */
+  /** Returns a message with the reason for each ignored entry. */
   List<String> leftOut() {
     return leftOut;
   }
 
-  /** What is wrong, with file and line. */
+  /** Returns the errors, each with file name and line number. */
   List<Failure> faults() {
     return faults;
   }
 
-  /** Reads the lines of a {@code queue.conf}. */
+  /** Parses the lines of a {@code queue.conf}. */
   MosixFile queue(List<String> lines) {
     for (String[] words : words(lines)) {
       queueLine(words);
@@ -111,7 +111,7 @@ final class MosixFile {
     }
   }
 
-  /** The first jobs that start whatever the load. */
+  /** Imports the number of jobs that start regardless of load. */
   private void startNow(String[] words, String key, int wordsMost) {
     boolean some = words.length > 1 && words.length <= wordsMost;
     Integer first = some ? number(words[1], 0, START_NOW_MOST) : null;
@@ -134,7 +134,7 @@ final class MosixFile {
     }
   }
 
-  /** Reads the lines of a {@code freeze.conf}. */
+  /** Parses the lines of a {@code freeze.conf}. */
   MosixFile freeze(List<String> lines) {
     boolean marks = false;
     for (String[] words : words(lines)) {
@@ -252,7 +252,9 @@ final class MosixFile {
     return text.replaceFirst("\\.?0+$", "").isEmpty() ? "0" : text.replaceFirst("\\.?0+$", "");
   }
 
-  /** The lines that say something, one after the other; {@link #line} goes with them. */
+  /**
+   * Splits lines into tokens, skipping comments and blank lines. Iteration advances {@link #line}.
+   */
   private Iterable<String[]> words(List<String> lines) {
     return () ->
         lines.stream()

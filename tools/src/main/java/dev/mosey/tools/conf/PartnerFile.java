@@ -8,8 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Translates a file of MOSIX's {@code partners} directory: a line of text, then {@code PRIORITY
- * CANGO CANTAKE CANEXPAND}, then {@code FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE} on each line.
+ * Parses a file from MOSIX's {@code partners} directory: a description line, then {@code PRIORITY
+ * CANGO CANTAKE CANEXPAND}, then {@code FIRST-HOST COUNT CORE PARTICIPATE PROXIMATE} on each
+ * remaining line.
  */
 final class PartnerFile {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9_-]*");
@@ -33,22 +34,22 @@ final class PartnerFile {
   private boolean come;
   private int line;
 
-  /** A reader; {@code name} of the file, for messages. */
+  /** Creates a parser. The file name is used only in messages. */
   PartnerFile(String name) {
     this.name = name;
   }
 
-  /** What has no equal here, with file and line. */
+  /** Returns a message for each ignored entry, with file name and line number. */
   List<String> notes() {
     return notes;
   }
 
-  /** What is wrong, with file and line. */
+  /** Returns the errors, each with file name and line number. */
   List<Failure> faults() {
     return faults;
   }
 
-  /** What is to be said of the cluster. */
+  /** Returns the body of the request that configures the partner cluster. */
   JsonValue.Members wish() {
     return new JsonValue.Members()
         .put("nodes", String.join(",", nodes))
@@ -57,7 +58,6 @@ final class PartnerFile {
         .put("may_come", come);
   }
 
-  /** Reads all lines. */
   PartnerFile read(List<String> lines) {
     if (lines.isEmpty()) {
       faults.add(Failure.refused(name + " is empty", HINT));
@@ -66,7 +66,7 @@ final class PartnerFile {
       line++;
       String words = each.replaceFirst("#.*", "").strip();
       if (line == 1 || words.isEmpty()) {
-        continue; // the first is a text for people
+        continue; // The first line is a free-text description.
       }
       if (priority == null) {
         rule(words.split("\\s+"));

@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Asks a person one question after the other, on standard error, so that standard output has the
- * result only. Nothing is written before the last yes. Not safe for use by several threads.
+ * Prompts for each setting on standard error, so that standard output carries only the result.
+ * Nothing is written until the user confirms. Not thread-safe.
  */
 final class Prompter {
   private final CommandContext run;
@@ -35,9 +35,9 @@ final class Prompter {
   }
 
   /**
-   * Holds it.
+   * Runs the dialog and returns the exit code.
    *
-   * @throws Failure when the person leaves before its end; nothing has changed then
+   * @throws Failure if the user cancels or the input ends; the file is then unchanged
    */
   int hold() {
     to.println("Editing the configuration of your nodes: " + before.file());
@@ -57,7 +57,8 @@ final class Prompter {
       try {
         return result.write(changed);
       } catch (Failure wrong) {
-        // The others have been said; what was answered is offered again.
+        // The other errors have already been printed. The answers become the defaults of the next
+        // round.
         run.note(wrong.getMessage());
         if (wrong.hint() != null) {
           to.println("hint: " + wrong.hint());
@@ -94,7 +95,7 @@ final class Prompter {
         return line;
       }
     } catch (IOException closed) {
-      // as if it had ended
+      // Treated like the end of input.
     }
     to.println();
     throw Failure.refused("input ended before the last answer: nothing was saved", null);

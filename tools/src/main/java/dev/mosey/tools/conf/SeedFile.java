@@ -11,12 +11,12 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Reads seeds, one {@code HOST:PORT} or {@code HOST} on a line, or a MOSIX map: {@code FIRST-HOST
- * COUNT [FLAGS]}, as {@code mosix.map} has it, or {@code NUMBER IP COUNT} of openMosix. What
- * follows {@code #} is a comment. Not safe for use by several threads.
+ * Parses a seed list with one {@code HOST:PORT} or {@code HOST} per line, or a MOSIX map: {@code
+ * FIRST-HOST COUNT [FLAGS]} as in {@code mosix.map}, or openMosix's {@code NUMBER IP COUNT}. A
+ * {@code #} starts a comment. Not thread-safe.
  */
 final class SeedFile {
-  /** Beyond this a list costs more than it helps: one seed that is up is enough. */
+  /** A longer list only adds overhead, because one reachable seed is enough. */
   static final int SEEDS_MOST = 1000;
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]+|\\[?[0-9A-Fa-f:.]+]?");
@@ -31,19 +31,18 @@ final class SeedFile {
   private final List<String> notes = new ArrayList<>();
   private int line;
 
-  /** Finds the address of a host. */
   @FunctionalInterface
   interface Names {
-    /** The address, as {@link InetAddress#getByName}. */
+    /** Resolves a host name like {@link InetAddress#getByName}. */
     InetAddress find(String host) throws UnknownHostException;
   }
 
   /**
-   * A reader.
+   * Creates a parser.
    *
-   * @param name of the file, for messages
-   * @param port of seeds that come without one
-   * @param names finds the first address of a row of hosts that is named
+   * @param name the file name, for messages
+   * @param port the port for seeds that specify none
+   * @param names resolves the first host of a range
    */
   SeedFile(String name, int port, Names names) {
     this.name = name;
@@ -51,22 +50,21 @@ final class SeedFile {
     this.names = names;
   }
 
-  /** The seeds so far, each once, in the order in which they came. */
+  /** Returns the distinct seeds in file order. */
   List<String> seeds() {
     return List.copyOf(seeds);
   }
 
-  /** What is wrong, with file and line. */
+  /** Returns the errors, each with its location. */
   List<Failure> faults() {
     return List.copyOf(faults);
   }
 
-  /** What has no equal here, with file and line. */
+  /** Returns a message for each ignored entry, with file name and line number. */
   List<String> notes() {
     return List.copyOf(notes);
   }
 
-  /** Reads all lines of a file. */
   void read(List<String> lines) {
     for (String each : lines) {
       line++;
@@ -161,7 +159,7 @@ final class SeedFile {
     }
   }
 
-  /** Counts one on; false when there is no next address. */
+  /** Increments an address in place. Returns false on overflow. */
   private static boolean next(byte[] address) {
     for (int i = address.length - 1; i >= 0; i--) {
       if (++address[i] != 0) {
@@ -184,10 +182,10 @@ final class SeedFile {
   }
 
   /**
-   * This text as {@code HOST:PORT}.
+   * Normalizes a seed to {@code HOST:PORT}.
    *
-   * @param port where the text has none
-   * @throws Failure wrong usage
+   * @param port used if the text has no port
+   * @throws Failure if the text is malformed
    */
   static String seed(String text, int port) {
     try {

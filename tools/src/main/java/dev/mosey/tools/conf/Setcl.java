@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** {@code setcl}: partner clusters, and what they let each other do. */
+/** {@code setcl}: shows and configures partner clusters and their sharing rules. */
 public final class Setcl {
   private static final Option NODES =
       Option.value(
@@ -129,9 +129,9 @@ public final class Setcl {
   }
 
   /**
-   * The name of a cluster, as it was typed.
+   * Validates a cluster name and returns it.
    *
-   * @throws Failure when it is none
+   * @throws Failure if the name is invalid
    */
   public static String name(String typed) {
     if (!NAME.matcher(typed).matches()) {
@@ -158,7 +158,7 @@ public final class Setcl {
     return run.in().has(yes) ? Boolean.TRUE : run.in().has(no) ? Boolean.FALSE : null;
   }
 
-  /** All files are read before anything is said. */
+  /** Validates all files before sending any request. */
   private static int read(
       CommandContext run, List<String> names, List<String> files, JsonValue.Members typed) {
     if (!typed.all().isEmpty()) {

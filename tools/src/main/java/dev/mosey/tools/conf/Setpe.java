@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** {@code setpe}: whom this user's nodes ask for a cluster. */
+/** {@code setpe}: shows and sets the seeds that the user's nodes contact to join a cluster. */
 public final class Setpe {
   private static final Option READ =
       Option.flag("-r, --read", "Print the seed list (the default action).");

@@ -7,14 +7,13 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.mon.ViewState.Action;
 import java.time.Duration;
 
-/** Does what the user has confirmed. */
+/** Executes the actions that the user has confirmed in {@code mon}. */
 final class ActionRunner {
   private static final Duration MOVE = Duration.ofMinutes(10);
   private static final Duration NODE = Duration.ofSeconds(60);
 
   private ActionRunner() {}
 
-  /** The request that does it. */
   static Request request(Action action) {
     if (action.target() == null) {
       return Request.send(
@@ -27,7 +26,7 @@ final class ActionRunner {
     return Request.send("POST", "/processes/" + action.subject() + "/migrate", body).patient(MOVE);
   }
 
-  /** Does it and waits; says in one line what came of it. */
+  /** Executes the action, waits for it to finish, and returns a one-line result. */
   static String carryOut(Client client, Action action) {
     try {
       JsonValue result = client.ask(request(action)).json();

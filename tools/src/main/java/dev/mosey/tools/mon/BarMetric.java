@@ -2,7 +2,10 @@ package dev.mosey.tools.mon;
 
 import java.util.List;
 
-/** What the bars of the nodes are of. MOSIX's letters; the same letter again cycles a group. */
+/**
+ * The metric that the node bars show. The keys are the same as in MOSIX; pressing a key again
+ * cycles through its group.
+ */
 enum BarMetric {
   ALL("load, memory and slots"),
   LOAD("load"),
@@ -29,12 +32,11 @@ enum BarMetric {
     this.title = title;
   }
 
-  /** What it shows. */
   String title() {
     return title;
   }
 
-  /** What a letter changes this to; null when it is no letter of a display. */
+  /** Returns the metric that a key switches to, or null if the key selects no metric. */
   BarMetric on(String letter) {
     int group = letter.length() == 1 ? LETTERS.indexOf(letter) : -1;
     if (group < 0) {

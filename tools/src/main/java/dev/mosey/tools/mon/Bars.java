@@ -4,7 +4,7 @@ import dev.mosey.tools.json.JsonValue;
 import dev.mosey.tools.output.Units;
 import java.util.List;
 
-/** The bars of a node, each in its own scale. */
+/** Draws the usage bars of a node. */
 final class Bars {
   private static final double FULL = 0.9;
   private static final int FIGURE = 5;
@@ -13,21 +13,21 @@ final class Bars {
   private Bars() {}
 
   /**
-   * A bar before it has a length.
+   * The values of a bar, independent of its width.
    *
-   * @param used how much is drawn with #
-   * @param frozen how much follows with ~
-   * @param scale what fills the bar
-   * @param figure the value for people
-   * @param style of the used part
+   * @param used the amount drawn with #
+   * @param frozen the additional amount drawn with ~
+   * @param scale the value of a full bar
+   * @param figure the formatted value
+   * @param style the style of the used part
    */
   private record Bar(double used, double frozen, double scale, String figure, Style style) {}
 
   /**
-   * Draws what a display shows of a node.
+   * Draws a node's bar for a metric.
    *
-   * @param scale what fills a bar of load or speed: see {@link #scale}
-   * @param columns for the bar, its brackets, its figure and one blank at the end
+   * @param scale the value of a full load or speed bar; see {@link #scale}
+   * @param columns the total width of the bar, its brackets, its label and one trailing space
    */
   static void draw(
       Screen.Writer line,
@@ -42,7 +42,7 @@ final class Bars {
     int used = cells(bar.used, bar.scale, length);
     int both = Math.max(used, cells(bar.used + bar.frozen, bar.scale, length));
     if (bar.frozen > 0 && both == used) {
-      // Little is something, too: it is seen that there are any.
+      // Any frozen load gets at least one cell, so that it is visible.
       used = Math.min(used, length - 1);
       both = used + 1;
     }
@@ -102,14 +102,14 @@ final class Bars {
     return new Bar(share, 0, 1, figure, style);
   }
 
-  /** A share of memory in few columns: where there are bars of several kinds. */
+  /** Draws a compact memory bar, for rows that show several bars. */
   static void memory(Screen.Writer line, JsonValue node, int columns) {
     double total = node.number("memory_total_mb");
     double share = total > 0 ? 1 - node.number("memory_free_mb") / total : Double.NaN;
     plain(line, share(share, share > FULL ? Style.HIGH : Style.MEMORY), columns);
   }
 
-  /** The slots in use, likewise. */
+  /** Draws a compact bar of the slots in use. */
   static void slots(Screen.Writer line, JsonValue node, int columns) {
     plain(line, share(node.number("running") / node.number("slots"), Style.USED), columns);
   }
@@ -121,7 +121,7 @@ final class Bars {
     line.cell(bar.figure, FIGURE, true, Style.PLAIN);
   }
 
-  /** What fills the bars of a display: a round number that none of the nodes is above. */
+  /** Returns the value of a full bar: the smallest round number that no node exceeds. */
   static double scale(BarMetric display, ClusterSnapshot cluster, List<JsonValue> nodes) {
     double most = 1;
     for (JsonValue node : nodes) {

@@ -9,21 +9,21 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Asks a node for what the monitor shows. */
+/** Fetches the cluster state that the monitor displays from a node. */
 final class ClusterReader {
   private static final int PROCESSES_MOST = 5000;
   private static final int JOBS_MOST = 500;
   private static final int ENDED_MOST = 100;
 
-  /** How many moves are shown. */
+  /** The number of recent migrations that are shown. */
   static final int MOVES_MOST = 100;
 
   private ClusterReader() {}
 
   /**
-   * Asks for everything.
+   * Fetches a complete snapshot.
    *
-   * @throws dev.mosey.protocol.option.Failure when no node answers, or it refuses
+   * @throws dev.mosey.protocol.option.Failure if no node responds, or a request is rejected
    */
   static ClusterSnapshot of(Client client) {
     JsonValue status = client.ask(Request.get("/status")).json();

@@ -15,18 +15,18 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * What a node said of the whole cluster, once.
+ * The state of the cluster as one node reported it.
  *
- * @param at when it said so; null before the first answer
- * @param node who said it, or null
- * @param nodes as {@code GET /nodes} has them
- * @param processes what has begun and not ended
- * @param jobs what waits or is held; arrays are one
- * @param moves the newest first
- * @param ended jobs, the newest first
- * @param why the first of the queue waits, in a sentence; null when nothing waits
- * @param notes what is missing, in sentences
- * @param index what would be sought for too often, made of the rest
+ * @param at the time of the snapshot; null before the first response
+ * @param node the reporting node, or null
+ * @param nodes the items of {@code GET /nodes}
+ * @param processes the tasks that have started and not finished
+ * @param jobs the pending and held jobs, with one entry per array
+ * @param moves the recent migrations, newest first
+ * @param ended the finished jobs, newest first
+ * @param why the reason why the head of the queue is pending; null if the queue is empty
+ * @param notes warnings about incomplete data
+ * @param index lookup tables derived from the other components
  */
 record ClusterSnapshot(
     Instant at,
@@ -39,7 +39,7 @@ record ClusterSnapshot(
     String why,
     List<String> notes,
     Index index) {
-  /** Before anybody was asked. */
+  /** The empty snapshot that is used before the first response. */
   static final ClusterSnapshot UNKNOWN =
       new ClusterSnapshot(null, null, List.of(), List.of(), List.of(), List.of(), List.of());
 
@@ -52,7 +52,7 @@ record ClusterSnapshot(
     notes = List.copyOf(notes);
   }
 
-  /** What is there now, as it was said. */
+  /** Creates a snapshot without finished jobs or a pending reason. */
   ClusterSnapshot(
       Instant at,
       String node,
@@ -74,18 +74,18 @@ record ClusterSnapshot(
         Index.of(nodes, processes));
   }
 
-  /** The same with what has ended, and why the queue stands. */
+  /** Returns a copy with the finished jobs and the queue's pending reason. */
   ClusterSnapshot and(List<JsonValue> history, String reason) {
     return new ClusterSnapshot(
         at, node, nodes, processes, jobs, moves, history, reason, notes, index);
   }
 
   /**
-   * What a frame would otherwise search thousands of processes for, hundreds of times.
+   * Precomputed values that save each frame from repeatedly scanning thousands of tasks.
    *
-   * @param nodes by name
-   * @param frozen the cores that the frozen would use, by node
-   * @param states how many processes are in each
+   * @param nodes the nodes by name
+   * @param frozen the cores requested by frozen tasks, by node
+   * @param states the number of tasks in each state
    */
   record Index(
       Map<String, JsonValue> nodes, Map<String, Double> frozen, Map<String, Integer> states) {
@@ -108,7 +108,8 @@ record ClusterSnapshot(
   }
 
   /**
-   * With a move that has just been told of, unless it is known; of the newest as many as before.
+   * Returns a copy with a newly reported migration, unless it is already listed. The oldest
+   * migrations are dropped to stay within the limit.
    */
   ClusterSnapshot with(JsonValue move, int most) {
     for (JsonValue known : moves) {
@@ -123,7 +124,7 @@ record ClusterSnapshot(
     return new ClusterSnapshot(at, node, nodes, processes, jobs, more, ended, why, notes, index);
   }
 
-  /** The same with the times in what nodes say of it as the user's clock shows them. */
+  /** Returns a copy in which the timestamps in messages are in the user's time zone. */
   ClusterSnapshot local(ZoneRules zone) {
     List<String> said = notes.stream().map(note -> Timestamps.local(note, zone)).toList();
     return new ClusterSnapshot(
@@ -143,7 +144,7 @@ record ClusterSnapshot(
     return items.stream().map(item -> local(item, zone)).toList();
   }
 
-  /** Only the sentence: a name or a command may have times in it, too. */
+  /** Converts only the reason, because a name or a command may contain timestamps too. */
   private static JsonValue local(JsonValue item, ZoneRules zone) {
     String reason = item.text("reason");
     String local = Timestamps.local(reason, zone);
@@ -152,12 +153,12 @@ record ClusterSnapshot(
         : new JsonValue.Members(new LinkedHashMap<>(item.members())).put("reason", local);
   }
 
-  /** A node by its name, or null. */
+  /** Returns the node with this name, or null. */
   JsonValue node(String name) {
     return name == null ? null : index.nodes().get(name);
   }
 
-  /** A process, or a job that waits or has ended, by its id, or null. */
+  /** Returns the task, pending job or finished job with this id, or null. */
   JsonValue process(String id) {
     return Stream.of(processes, jobs, ended)
         .flatMap(List::stream)
@@ -166,22 +167,20 @@ record ClusterSnapshot(
         .orElse(null);
   }
 
-  /** What runs, or stands still, on a node. */
+  /** Returns the running and paused tasks on a node. */
   List<JsonValue> on(String node) {
     return processes.stream().filter(process -> node.equals(process.text("host"))).toList();
   }
 
-  /** The moves of one process. */
   List<JsonValue> movesOf(String id) {
     return moves.stream().filter(move -> id.equals(move.text("id"))).toList();
   }
 
-  /** How many processes are in a state. */
   long count(String state) {
     return index.states().getOrDefault(state, 0);
   }
 
-  /** How many tasks wait; a job that is no array is one. */
+  /** Returns the number of pending and held tasks. A job that is not an array counts as one. */
   long waiting() {
     return jobs.stream().mapToLong(ClusterSnapshot::waiting).sum();
   }
@@ -191,14 +190,13 @@ record ClusterSnapshot(
     return job.isArray() ? job.count("waiting") + job.count("held") : 1;
   }
 
-  /** How many nodes answer. */
   long up() {
     return nodes.stream().filter(node -> "up".equals(node.text("state"))).count();
   }
 
   /**
-   * The load that the frozen would be: their cores over the node's. They count where they stand
-   * still, or at their home when they were packed.
+   * Returns the load that frozen tasks would add: their cores divided by the node's. A task counts
+   * on its host, or on its home once it has been checkpointed.
    */
   double frozen(JsonValue node) {
     double cores = index.frozen().getOrDefault(node.text("name", ""), 0.0);
@@ -206,13 +204,12 @@ record ClusterSnapshot(
     return has > 0 ? cores / has : cores;
   }
 
-  /** How old what is known of a node is, in seconds; NaN when nothing is known. */
+  /** Returns the age of a node's data in seconds, or NaN if there is no data. */
   double age(JsonValue node, Instant now) {
     double then = node.number("age_seconds");
     return at == null ? then : then + Math.max(0, Units.since(at.toString(), now));
   }
 
-  /** All of it as one JSON value. */
   JsonValue json() {
     return new JsonValue.Members()
         .put("at", at)

@@ -7,11 +7,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One node, or one process, with all that is known of it. */
+/** Renders the detail page of a node or a task. */
 final class Details {
   private static final int LABEL = 15;
 
-  /** The heads of a list, and a few of its rows. */
+  /** Enough for a list's header and a few rows. */
   private static final int LIST_LEAST = 4;
 
   private static final List<BarMetric> BARS =
@@ -46,10 +46,10 @@ final class Details {
   }
 
   /**
-   * A node: its figures as bars, and what runs there. Where both have no room it is the bars for as
-   * long as the first process is chosen.
+   * Renders a node's statistics and its tasks. If both do not fit, the statistics take precedence
+   * while the first task is selected.
    *
-   * @param items what runs there, as it is to be shown
+   * @param items the node's tasks, already filtered and sorted
    */
   List<Screen.Line> node(String name, List<JsonValue> items, int chosen, int room) {
     JsonValue node = cluster.node(name);
@@ -112,7 +112,7 @@ final class Details {
     };
   }
 
-  /** A process: its fields, and its moves; as many lines as that takes. */
+  /** Renders a task's fields and migrations, without a height limit. */
   List<Screen.Line> process(String id) {
     JsonValue process = cluster.process(id);
     List<Screen.Line> lines = new ArrayList<>();

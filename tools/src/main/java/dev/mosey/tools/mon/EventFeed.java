@@ -14,30 +14,30 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * What happens, as it happens. What is missed while nobody listens is not asked for: the lists are
- * read again and again, too.
+ * Follows a node's event stream. Events missed while disconnected are not replayed, because the
+ * monitor also polls the lists.
  */
 final class EventFeed {
-  /** A node gives a sign of life every 10 s, unless it is told otherwise. */
+  /** By default, a node sends a heartbeat every 10 s. */
   private static final Duration SILENCE = Duration.ofSeconds(25);
 
   private EventFeed() {}
 
   /**
-   * Listens until the node has gone, or won't tell.
+   * Blocks until the connection is lost or the node rejects the request.
    *
-   * @param news is given each event; first an empty one, for whatever has happened until then
+   * @param news receives each event, starting with an empty one that stands for any missed events
    */
   static void follow(Client client, Consumer<JsonValue> news) {
     try (InputStream stream = client.receive(Request.get("/events"), SILENCE)) {
       news.accept(new JsonValue.Members());
       read(stream, news);
     } catch (IOException | Failure gone) {
-      // Whoever calls comes back; meanwhile the lists tell the same, later.
+      // The caller reconnects. Until then, polling shows the same changes with a delay.
     }
   }
 
-  /** Server-sent events: of each the data, if it is JSON. */
+  /** Parses server-sent events and passes on their JSON data. */
   static void read(InputStream stream, Consumer<JsonValue> news) throws IOException {
     BufferedReader lines =
         new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
@@ -46,13 +46,13 @@ final class EventFeed {
         try {
           news.accept(JsonText.parse(line.substring("data:".length()).strip()));
         } catch (IllegalArgumentException noJson) {
-          // Of a later release, then.
+          // Ignored: the format may be from a newer release.
         }
       }
     }
   }
 
-  /** The line of the ledger that an event is; null when it is none. */
+  /** Converts a migration event to a ledger entry. Returns null for other events. */
   static JsonValue move(JsonValue event) {
     return "move".equals(event.text("event"))
         ? new JsonValue.Members()

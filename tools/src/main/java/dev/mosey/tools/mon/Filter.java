@@ -5,14 +5,14 @@ import dev.mosey.tools.queue.JobText;
 import java.util.List;
 import java.util.Locale;
 
-/** Which items of a list contain what the user typed, in what they show. Case does not matter. */
+/** Filters list items by a case-insensitive search in their displayed fields. */
 final class Filter {
   private static final List<String> FIELDS =
       List.of("name", "id", "state", "mode", "host", "home", "user", "from", "to", "reason");
 
   private Filter() {}
 
-  /** Those that contain it; all for nothing. */
+  /** Returns the items that contain the text, or all items if the text is empty. */
   static List<JsonValue> of(String text, List<JsonValue> items) {
     if (text.isEmpty()) {
       return items;

@@ -32,8 +32,9 @@ import org.jline.utils.NonBlocking;
 import org.jline.utils.NonBlockingReader;
 
 /**
- * The loop: keys, news and changes of size come from threads of their own as things to do, and one
- * thread does them and paints. However it ends, the terminal is left as it was.
+ * The event loop of the full-screen monitor. Background threads queue key presses, cluster updates
+ * and resizes, and a single thread handles them and repaints. The terminal is restored however the
+ * loop exits.
  */
 final class FullScreen {
   private static final String ENTER = "\033[?1049h\033[?25l";
@@ -41,15 +42,15 @@ final class FullScreen {
   private static final long REPAINT_MILLIS = 1_000;
   private static final long LOCK_MILLIS = 1_000;
 
-  /** Events come in crowds: the lists are not read more often than this because of them. */
+  /** The minimum delay before a refresh that an event triggers, because events arrive in bursts. */
   private static final long CROWD_MILLIS = 500;
 
   private static final long CROWD_MOST_MILLIS = 5_000;
 
-  /** Before events are asked for again after they were not to be had. */
+  /** The delay before reconnecting to the event stream. */
   private static final long AGAIN_MILLIS = 2_000;
 
-  /** Whoever looks wants to see soon that a node hangs, and who answers instead. */
+  /** Short, so that the monitor quickly detects a hung node and fails over. */
   private static final String TIMEOUT_SECONDS = "8";
 
   private static final int COLUMNS = 80;
@@ -69,7 +70,7 @@ final class FullScreen {
 
   private volatile boolean ended;
 
-  /** Who answered last; null before that. */
+  /** The address of the node that responded last; null before the first response. */
   private volatile String asked;
 
   private boolean left;
@@ -91,13 +92,14 @@ final class FullScreen {
   }
 
   /**
-   * Shows the cluster until the user quits; 0.
+   * Shows the cluster until the user quits, and returns 0.
    *
-   * @throws Failure when the terminal is none that a screen can be painted on
+   * @throws Failure if the terminal does not support a full-screen view
    */
   static int show(CommandContext run, ViewState first, double everySeconds) {
-    // Asks stty: no native code, so nothing that a JVM would have to be allowed. Its native signals
-    // would be the system's default ones: SIGINT would end this at once and leave the terminal raw.
+    // The exec provider runs stty, so the JVM needs no native access. Native signals would use the
+    // system's default handlers, with which SIGINT exits immediately and leaves the terminal in raw
+    // mode.
     try (Terminal terminal =
         TerminalBuilder.builder()
             .system(true)
@@ -115,7 +117,7 @@ final class FullScreen {
   }
 
   private void loop() {
-    // SIGTERM, SIGINT and SIGHUP end the JVM by its hooks.
+    // Shutdown hooks run on SIGTERM, SIGINT and SIGHUP.
     Thread hook = new Thread(this::leave, "mon-leave");
     Runtime.getRuntime().addShutdownHook(hook);
     try {
@@ -145,7 +147,10 @@ final class FullScreen {
     }
   }
 
-  /** Where a signal ends the JVM, its status must say so: whoever returns here would say 0. */
+  /**
+   * Blocks if a signal is already shutting the JVM down. Returning would replace the signal's exit
+   * status with 0.
+   */
   private static void awaitTheEnd(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
@@ -158,7 +163,10 @@ final class FullScreen {
     }
   }
 
-  /** Keys come one by one, unseen, and as keys: Ctrl-C and Ctrl-Z, too. */
+  /**
+   * Returns the attributes for raw mode: no line buffering, no echo, and Ctrl-C and Ctrl-Z
+   * delivered as keys.
+   */
   private Attributes raw() {
     Attributes raw = new Attributes(before);
     for (LocalFlag flag :
@@ -184,7 +192,7 @@ final class FullScreen {
     painted = null;
   }
 
-  /** Stopped, the terminal is the shell's: as it was before this began. */
+  /** Restores the terminal for the shell, and stops this process until it is continued. */
   private void suspend() {
     if (!JobControl.hasShell()) {
       view = view.saying("cannot suspend mon: no shell to return to");
@@ -234,11 +242,11 @@ final class FullScreen {
     }
   }
 
-  /** Gives the terminal back; only the first call does. */
+  /** Restores the terminal. Later calls do nothing. */
   private void leave() {
     boolean locked = false;
     try {
-      // A terminal that takes no more (Ctrl-S) must not keep the program from ending.
+      // A terminal whose output is blocked (Ctrl-S) must not prevent the program from exiting.
       locked = output.tryLock(LOCK_MILLIS, TimeUnit.MILLISECONDS);
       if (locked && !left) {
         left = true;
@@ -256,10 +264,11 @@ final class FullScreen {
   }
 
   private void readKeys() {
-    // The terminal's own reader changes its settings, at times after they were put back.
+    // JLine's own reader changes the terminal's settings, sometimes after they have been restored.
     InputStream in = run.caller().in();
     NonBlockingReader reader = NonBlocking.nonBlocking("mon-keys", in, terminal.encoding());
-    // No limit for what has come already: the thread that fetches it may get no processor in time.
+    // Input that is already available is read without a timeout, because the reader thread may not
+    // be scheduled in time.
     KeyReader keys =
         new KeyReader(millis -> reader.read(millis > 0 && in.available() > 0 ? 0 : millis));
     try {
@@ -270,7 +279,7 @@ final class FullScreen {
         key = keys.next();
       }
     } catch (IOException gone) {
-      // The terminal was closed: there is nobody to show anything to.
+      // The terminal was closed, so the monitor exits.
     } finally {
       events.add(() -> ended = true);
     }
@@ -313,7 +322,7 @@ final class FullScreen {
     askNow.offer(true);
   }
 
-  /** A client that finds out soon that a node hangs. */
+  /** Creates a client with a short timeout, to detect a hung node quickly. */
   private Client impatient(String nodes) {
     Map<String, String> environment = new HashMap<>(run.caller().environment());
     environment.putIfAbsent("MOSEY_TIMEOUT", TIMEOUT_SECONDS);
@@ -357,7 +366,10 @@ final class FullScreen {
     }
   }
 
-  /** Until it is time to ask again, or something happens; a cluster that answers late has rest. */
+  /**
+   * Waits until the next poll is due or an event requests a refresh. A slow cluster is polled less
+   * often.
+   */
   private void await(long tookMillis) throws InterruptedException {
     if (askNow.poll(Math.max(everyMillis, 3 * tookMillis), TimeUnit.MILLISECONDS) != null) {
       long rest = Math.clamp(4 * tookMillis, CROWD_MILLIS, CROWD_MOST_MILLIS);

@@ -2,37 +2,36 @@ package dev.mosey.tools.mon;
 
 import java.io.IOException;
 
-/** Makes keys of what a terminal sends. */
+/** Decodes terminal input, including escape sequences, into key names. */
 final class KeyReader {
   private static final int NOTHING = -2;
   private static final int ESCAPE = 27;
 
-  /** What follows an escape this soon belongs to the same key. */
+  /** Input that follows an escape within this time is part of the same escape sequence. */
   private static final long SAME_KEY_MILLIS = 50;
 
   private static final int SEQUENCE_MOST = 16;
 
   private final Source source;
 
-  /** What was read after an escape and does not belong to it. */
+  /** A character that followed an escape but is not part of a sequence. */
   private int held = NOTHING;
 
   KeyReader(Source source) {
     this.source = source;
   }
 
-  /** Where characters come from. */
   interface Source {
     /**
-     * One character.
+     * Reads one character.
      *
-     * @param millis how long to wait at most; 0 for ever
-     * @return -1 at the end, -2 when none came in time
+     * @param millis the timeout; 0 waits indefinitely
+     * @return the character, -1 at the end of input, or -2 on timeout
      */
     int read(long millis) throws IOException;
   }
 
-  /** The next key, as {@link MonitorKeys#press} takes it; null at the end of the input. */
+  /** Returns the next key name for {@link MonitorKeys#press}, or null at the end of input. */
   String next() throws IOException {
     int c = held == NOTHING ? source.read(0) : held;
     held = NOTHING;

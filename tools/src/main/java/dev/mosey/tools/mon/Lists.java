@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Lists of processes, waiting jobs, moves and ended jobs. */
+/** Renders the lists of tasks, pending jobs, migrations and finished jobs. */
 final class Lists {
   private static final int ID_LEAST = 8;
   private static final int ID_MOST = 20;
@@ -22,10 +22,10 @@ final class Lists {
     this.width = width;
   }
 
-  /** One column; the last of a list takes all that is left. */
+  /** A list column. A width of 0, used for the last column, takes the remaining space. */
   private record Column(String head, int width, boolean right, Function<JsonValue, String> value) {}
 
-  /** Processes: their heads, and as many rows as there is room for. */
+  /** Renders the header and as many tasks as fit. */
   List<Screen.Line> processes(List<JsonValue> items, int chosen, int room) {
     return draw(
         List.of(
@@ -43,7 +43,7 @@ final class Lists {
         room);
   }
 
-  /** What waits, and when it starts where that is known of any. */
+  /** Renders pending jobs, with a STARTS column if any job has an estimated start time. */
   List<Screen.Line> jobs(List<JsonValue> items, int chosen, int room) {
     List<Column> columns = new ArrayList<>();
     columns.add(id("WAITING", items));
@@ -59,7 +59,6 @@ final class Lists {
     return draw(columns, items, chosen, room);
   }
 
-  /** The ledger of moves. */
   List<Screen.Line> moves(List<JsonValue> items, int chosen, int room) {
     return draw(
         List.of(
@@ -75,7 +74,6 @@ final class Lists {
         room);
   }
 
-  /** What has ended, and how. */
   List<Screen.Line> ended(List<JsonValue> items, int chosen, int room) {
     return draw(
         List.of(

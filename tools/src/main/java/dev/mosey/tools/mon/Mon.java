@@ -157,7 +157,7 @@ public final class Mon {
             cluster, ViewState.first(display), Instant.now(), caller.columns(), lines(caller));
     Screen.Dress dress = new Screen.Dress(caller.colours(), caller.utf8());
     for (Screen.Line line : screen.lines()) {
-      // What is no terminal gets no reversed and bold text either.
+      // Output that is not a terminal gets no bold or reverse video either.
       run.out().println(caller.terminal().out() ? line.dressed(dress) : line.text());
     }
     return 0;

@@ -6,9 +6,11 @@ import dev.mosey.tools.mon.ViewState.Page;
 import java.util.List;
 import java.util.Locale;
 
-/** What keys do. Pure: a key takes what the user looks at to what they look at next. */
+/**
+ * The monitor's key bindings: a pure function from a view state and a key to the next view state.
+ */
 final class MonitorKeys {
-  /** Rows of the screen that are not rows of a list. */
+  /** The number of screen rows that are not list rows. */
   private static final int FRAME = 5;
 
   private static final int TYPED_MOST = 63;
@@ -16,20 +18,20 @@ final class MonitorKeys {
   private MonitorKeys() {}
 
   /**
-   * What comes of a key.
+   * The result of a key press.
    *
-   * @param view what to look at now
-   * @param action what to do, or null
-   * @param quits whether to end
+   * @param view the new view state
+   * @param action the action to execute, or null
+   * @param quits whether the monitor should exit
    */
   record Step(ViewState view, Action action, boolean quits) {}
 
   /**
-   * One key.
+   * Handles one key press.
    *
    * @param key a character, or {@code up down left right pageup pagedown home end enter escape tab
    *     backspace ctrl-c}
-   * @param height of the screen, for a page at a time
+   * @param height the screen height, for paging
    */
   static Step press(ViewState view, String key, ClusterSnapshot cluster, int height) {
     if (key.equals("ctrl-c")) {
@@ -62,7 +64,7 @@ final class MonitorKeys {
     return new Step(view, null, false);
   }
 
-  /** First what was filtered away comes back. */
+  /** Clears the filter if there is one, and otherwise goes back. */
   private static ViewState escape(ViewState view) {
     return view.top().filter().isEmpty() ? view.back() : view.with(view.top().filtered(""));
   }
@@ -129,7 +131,7 @@ final class MonitorKeys {
     };
   }
 
-  /** The id of the chosen row, or null. */
+  /** Returns the id of the selected row, or null. */
   private static String chosen(ViewState view, ClusterSnapshot cluster) {
     List<String> rows = view.rows(cluster);
     return rows.isEmpty() ? null : rows.get(view.top().at(rows));
@@ -230,13 +232,16 @@ final class MonitorKeys {
     Prompt more = typed(view.prompt(), key);
     int found = find(view.rows(cluster), more.typed());
     if (found < 0) {
-      // What would lead nowhere is not taken.
+      // Ignore a character with which no row would match.
       return view;
     }
     return view.with(view.top().choose(view.rows(cluster), found)).with(more);
   }
 
-  /** The first that begins so, or else contains it; -1 for none. */
+  /**
+   * Returns the index of the first row that starts with the text, else of the first that contains
+   * it, else -1.
+   */
   private static int find(List<String> rows, String typed) {
     String wanted = typed.toLowerCase(Locale.ROOT);
     int within = -1;
@@ -250,7 +255,7 @@ final class MonitorKeys {
     return within;
   }
 
-  /** With one key more; keys that are no character change nothing, except backspace. */
+  /** Applies a key to the prompt's input. Special keys other than backspace are ignored. */
   private static Prompt typed(Prompt prompt, String key) {
     String text = prompt.typed();
     if (key.equals("backspace")) {

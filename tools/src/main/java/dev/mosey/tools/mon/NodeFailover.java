@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Whom to ask: what the user named, and when that is gone any other node that was seen. Each node
- * shows the whole cluster. For one thread.
+ * Fetches snapshots from the node that the user selected, and fails over to another known node if
+ * that one is unreachable. Any node can report the whole cluster. Not thread-safe.
  */
 final class NodeFailover implements AutoCloseable {
   private final Function<String, Client> clients;
@@ -18,10 +18,10 @@ final class NodeFailover implements AutoCloseable {
   private String change;
 
   /**
-   * Nobody is asked yet.
+   * Does not contact any node yet.
    *
-   * @param clients makes one for the addresses of nodes with commas between, or for null: for whom
-   *     the user named
+   * @param clients creates a client for comma-separated node addresses, or for the user's selected
+   *     node if given null
    */
   NodeFailover(Function<String, Client> clients) {
     this.clients = clients;
@@ -29,9 +29,9 @@ final class NodeFailover implements AutoCloseable {
   }
 
   /**
-   * Asks.
+   * Fetches a snapshot.
    *
-   * @throws Failure when no node answers, or the one that does refuses
+   * @throws Failure if no node responds, or the request is rejected
    */
   ClusterSnapshot read() {
     ClusterSnapshot read;
@@ -51,7 +51,10 @@ final class NodeFailover implements AutoCloseable {
     return read;
   }
 
-  /** Over any other node; a node of the user's that was started meanwhile, too. */
+  /**
+   * Tries the other known nodes. Also recreates the default client, to find local nodes that have
+   * started since.
+   */
   private ClusterSnapshot elsewhere(Failure failed) {
     List<String> urls =
         FallbackNodes.of(last.node(), last.nodes(), client.current()).stream()
@@ -70,17 +73,17 @@ final class NodeFailover implements AutoCloseable {
       return read;
     } catch (Failure neither) {
       other.close();
-      // Of whom the user named it is told, and they are asked again.
+      // Report the original failure. The next poll tries the user's selected node again.
       throw failed;
     }
   }
 
-  /** Who answered last. */
+  /** Returns the address of the node that responded last. */
   String current() {
     return client.current().toString();
   }
 
-  /** That another node is asked now, in a sentence, once; null when there is nothing to say. */
+  /** Returns and clears the message about the last failover; null if there is none. */
   String change() {
     String said = change;
     change = null;

@@ -6,15 +6,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rows of the nodes, with their bars. */
+/** Renders one panel of the node list, with its bars. */
 final class NodeRows {
   private static final int NAME_MOST = 16;
   private static final int STATE = 8;
 
-  /** SPEED, RUN, WAIT and AGE, with their blanks. */
+  /** The width of the SPEED, RUN, WAIT and AGE columns, including separators. */
   private static final int FIGURES = 6 + 8 + 6 + 6;
 
-  /** From this width on there is room for three bars. */
   private static final int ROOMY = 110;
 
   private final ClusterSnapshot cluster;
@@ -37,7 +36,7 @@ final class NodeRows {
     this.scale = Bars.scale(display, cluster, cluster.nodes());
   }
 
-  /** What the bars are of, and what fills them. */
+  /** Describes the metric and the scale of the bars. */
   String legend() {
     return switch (display) {
       case ALL -> "load (~ = frozen) from 0 to " + Units.tenths(scale) + ", memory, slots";
@@ -50,7 +49,7 @@ final class NodeRows {
     return width - 2 - names - 1 - STATE - 1 - FIGURES;
   }
 
-  /** How wide each bar is; one bar, unless all are shown. */
+  /** Returns the width of each bar. Only the combined view has more than one. */
   private List<Integer> bars() {
     int room = Math.max(8, forBars());
     if (display != BarMetric.ALL) {
@@ -61,7 +60,6 @@ final class NodeRows {
         : List.of(room - room / 2, room / 2);
   }
 
-  /** The heads of the columns. */
   Screen.Line head() {
     Screen.Writer line = new Screen.Writer(width).put("  ");
     line.cell("NODE", names, false, Style.BOLD).cell("STATE", STATE, false, Style.BOLD);
@@ -78,9 +76,9 @@ final class NodeRows {
   }
 
   /**
-   * As many rows as there is room for, the chosen one among them.
+   * Renders as many rows as fit, including the selected one.
    *
-   * @param chosen its index; below 0 for none
+   * @param chosen the index of the selected row, or negative for none
    */
   List<Screen.Line> rows(List<JsonValue> shown, int chosen, int room) {
     List<Screen.Line> lines = new ArrayList<>();

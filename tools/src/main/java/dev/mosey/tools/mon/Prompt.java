@@ -3,51 +3,45 @@ package dev.mosey.tools.mon;
 import dev.mosey.tools.mon.ViewState.Action;
 
 /**
- * A question that waits for its answer.
+ * An active prompt at the bottom of the screen.
  *
- * @param asks what for
- * @param action what is to be done; null where nothing is
- * @param typed what the user has typed
+ * @param asks the kind of input that is expected
+ * @param action the pending action; null for filter and go-to prompts
+ * @param typed the input so far
  */
 record Prompt(Asks asks, Action action, String typed) {
-  /** What is asked for. */
   enum Asks {
-    /** A y. */
+    /** Confirmation of an action with y. */
     CONSENT,
-    /** Where a process is to go. */
+    /** The target of a migration. */
     TARGET,
-    /** A part of what the rows to be shown have in them. */
+    /** The text by which rows are filtered. */
     FILTER,
-    /** How the row to be chosen begins. */
+    /** The name of the row to go to. */
     ROW
   }
 
-  /** Whether to do it. */
   static Prompt consent(Action action) {
     return new Prompt(Asks.CONSENT, action, "");
   }
 
-  /** Where to. */
   static Prompt target(Action action) {
     return new Prompt(Asks.TARGET, action, "");
   }
 
-  /** Which rows. */
   static Prompt filter(String before) {
     return new Prompt(Asks.FILTER, null, before);
   }
 
-  /** Which row. */
   static Prompt row() {
     return new Prompt(Asks.ROW, null, "");
   }
 
-  /** With other text. */
   Prompt typing(String text) {
     return new Prompt(asks, action, text);
   }
 
-  /** The line that asks. */
+  /** Returns the prompt's text, including the input so far. */
   String line() {
     return switch (asks) {
       case CONSENT -> action.question();

@@ -1,14 +1,14 @@
 package dev.mosey.tools.mon;
 
 /**
- * How slow a cluster is to answer, by the quickest of its last answers. One or two slow ones have
- * waited for a node that was just lost, and then the next picture is wanted most.
+ * Estimates the cluster's response time as the minimum of the last three samples. One or two slow
+ * responses usually mean that a node was just lost, and that must not delay the next refresh.
  */
 final class ResponseTimeTracker {
   private long last;
   private long beforeLast;
 
-  /** In milliseconds, now that a reading has taken so many. */
+  /** Records a sample and returns the new estimate in milliseconds. */
   long after(long millis) {
     long least = Math.min(millis, Math.min(last, beforeLast));
     beforeLast = last;

@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jline.utils.WCWidth;
 
 /**
- * What is to be seen, line by line.
+ * The rendered contents of the screen.
  *
- * @param lines from the top; none is wider than the terminal
+ * @param lines the lines from top to bottom; none is wider than the terminal
  */
 record Screen(List<Line> lines) {
   Screen {
@@ -17,9 +17,9 @@ record Screen(List<Line> lines) {
   }
 
   /**
-   * A piece of a line.
+   * A run of text in one style.
    *
-   * @param bar whether it is part of a bar, of # and ~
+   * @param bar whether the text is part of a bar, made of # and ~
    */
   record Span(String text, Style style, boolean bar) {
     boolean isAscii() {
@@ -41,27 +41,26 @@ record Screen(List<Line> lines) {
   }
 
   /**
-   * What a terminal can show.
+   * The display capabilities of a terminal.
    *
-   * @param colours the 16 colours; else bold and reversed only
-   * @param blocks UTF-8: bars are of blocks, and foreign letters are themselves; else all is ASCII
+   * @param colours whether the 16 ANSI colours are available; otherwise only bold and reverse video
+   * @param blocks whether block characters and other non-ASCII text can be shown
    */
   record Dress(boolean colours, boolean blocks) {}
 
-  /** One line. */
   record Line(List<Span> spans) {
     Line {
       spans = List.copyOf(spans);
     }
 
-    /** Without styles, and without blanks at its end. */
+    /** Returns the text without styles or trailing spaces. */
     String text() {
       StringBuilder text = new StringBuilder();
       spans.forEach(span -> text.append(span.text()));
       return text.toString().stripTrailing();
     }
 
-    /** As a terminal wants it. */
+    /** Returns the text with ANSI escape sequences for its styles. */
     String dressed(Dress dress) {
       return dressed(dress, 0);
     }
@@ -73,7 +72,7 @@ record Screen(List<Line> lines) {
     }
   }
 
-  /** Without styles: what tests compare, and what {@code --once} prints where there are none. */
+  /** Returns the text of all lines without styles. */
   String text() {
     StringBuilder text = new StringBuilder();
     lines.forEach(line -> text.append(line.text()).append('\n'));
@@ -81,10 +80,11 @@ record Screen(List<Line> lines) {
   }
 
   /**
-   * What turns the screen before into this one: of lines that differ what follows their common
-   * beginning, and nothing else. No cell is emptied to be filled again, so nothing flickers.
+   * Returns the terminal output that turns the previous screen into this one. Only changed lines
+   * are written, from their first difference on. Cells are never cleared before being overwritten,
+   * which avoids flicker.
    *
-   * @param before what the terminal shows, or null when that is not known
+   * @param before the screen that the terminal shows, or null if unknown
    */
   String paint(Screen before, Dress dress) {
     StringBuilder out = new StringBuilder();
@@ -99,7 +99,8 @@ record Screen(List<Line> lines) {
         int column = 1 + Writer.columns(now.spans.subList(0, same));
         out.append("\033[").append(row + 1).append(';').append(column).append("H\033[0m");
         out.append(now.dressed(dress, same));
-        // Not where the line is full: a terminal may then take its last cell away.
+        // Erase only if the line got shorter. On a full line, a terminal may erase the last cell
+        // too.
         if (then != null && Writer.columns(now.spans) < Writer.columns(then.spans)) {
           out.append("\033[K");
         }
@@ -108,7 +109,10 @@ record Screen(List<Line> lines) {
     return out.toString();
   }
 
-  /** How many pieces at the beginning are the same; up to what terminals measure differently. */
+  /**
+   * Returns the number of identical leading spans. Stops at non-ASCII text, whose width varies
+   * between terminals.
+   */
   private static int common(Line then, Line now) {
     int most = Math.min(then.spans.size(), now.spans.size());
     int same = 0;
@@ -124,7 +128,7 @@ record Screen(List<Line> lines) {
     return Math.max(0, WCWidth.wcwidth(point));
   }
 
-  /** Builds a line from left to right, and lets it grow no wider than it may. */
+  /** Builds a line from left to right, truncating it at the given width. */
   static final class Writer {
     private final int width;
     private final List<Span> spans = new ArrayList<>();
@@ -134,17 +138,16 @@ record Screen(List<Line> lines) {
       this.width = width;
     }
 
-    /** How many columns are left. */
     int left() {
       return width - used;
     }
 
-    /** Adds text, as much of it as there is room for. */
+    /** Appends as much of the text as fits. */
     Writer put(String text, Style style) {
       return put(text, style, false);
     }
 
-    /** Adds a part of a bar, of # or ~. */
+    /** Appends a bar segment of # or ~ characters. */
     Writer bar(String text, Style style) {
       return put(text, style, true);
     }
@@ -158,12 +161,11 @@ record Screen(List<Line> lines) {
       return this;
     }
 
-    /** Adds plain text. */
     Writer put(String text) {
       return put(text, Style.PLAIN);
     }
 
-    /** Adds text in a column of its own, and one blank: cut or filled; numbers go to the right. */
+    /** Appends a table cell, truncated or padded to the given width, and a separating space. */
     Writer cell(String text, int columns, boolean right, Style style) {
       String printable = Table.printable(text == null || text.isEmpty() ? "-" : text);
       String shown = columns(printable) <= columns ? printable : cut(printable, columns - 1) + "~";
@@ -175,19 +177,19 @@ record Screen(List<Line> lines) {
       return put(right ? " " : padding + " ");
     }
 
-    /** Adds what another has. */
+    /** Appends the spans of another builder. */
     Writer add(Writer other) {
       spans.addAll(other.spans);
       used += other.used;
       return this;
     }
 
-    /** Adds blanks so that what follows, this wide, ends at the right edge. */
+    /** Appends text aligned to the right edge. */
     Writer right(String text, Style style) {
       return put(" ".repeat(Math.max(0, left() - columns(text)))).put(text, style);
     }
 
-    /** The whole line in one style, to its very end. */
+    /** Builds the line in a single style, padded to the full width. */
     Line all(Style style) {
       String text = new Line(spans).text();
       return new Line(List.of(new Span(text + " ".repeat(width - columns(text)), style, false)));

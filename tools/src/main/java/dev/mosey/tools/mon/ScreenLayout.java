@@ -3,22 +3,23 @@ package dev.mosey.tools.mon;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How the rows of a screen are given out. */
+/** Allocates screen rows to lists and computes their scroll positions. */
 final class ScreenLayout {
   private ScreenLayout() {}
 
   /**
-   * Where to begin a list that may be longer than its room, so that the chosen row is in the
-   * middle, or as near to it as the ends allow.
+   * Returns the first visible row of a list, so that the selected row is as close to the middle as
+   * possible.
    */
   static int first(int rows, int chosen, int room) {
     return Math.clamp(chosen - room / 2, 0, Math.max(0, rows - room));
   }
 
   /**
-   * Shares rows out: each list gets what it wants, or a fair part of what is left.
+   * Divides rows with max-min fairness: each list gets its request or an equal share of the
+   * remainder.
    *
-   * @param wanted how many rows each would like
+   * @param wanted the number of rows that each list requests
    */
   static List<Integer> share(int room, List<Integer> wanted) {
     List<Integer> given = new ArrayList<>(wanted);

@@ -8,18 +8,18 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Draws what the user looks at. Pure. */
+/** Renders a cluster snapshot and a view state into a {@link Screen}, without side effects. */
 final class ScreenRenderer {
-  /** Title, legend, and the line at the bottom. */
+  /** The title, the legend and the footer. */
   private static final int FRAME = 3;
 
-  /** Fewer rows than this below the nodes show nothing of use. */
+  /** The lists below the nodes are omitted if fewer rows are available. */
   private static final int BELOW_LEAST = 3;
 
-  /** With fewer rows than this a panel of nodes says nothing. */
+  /** The minimum useful height of a node panel. */
   private static final int PANEL_LEAST = 5;
 
-  /** What is said has one line more than this at most. */
+  /** A message has at most this many lines after its first. */
   private static final int SAID_MOST = 3;
 
   private static final List<String> HELP =
@@ -73,9 +73,9 @@ final class ScreenRenderer {
   }
 
   /**
-   * The whole screen: as many lines as it is high.
+   * Renders the full screen, with one line for each row of the terminal.
    *
-   * @param problem why what is shown is not fresh, or null
+   * @param problem the reason why the data is stale, or null
    */
   static Screen screen(
       ClusterSnapshot cluster, ViewState view, String problem, Instant now, int width, int height) {
@@ -84,7 +84,7 @@ final class ScreenRenderer {
     List<Screen.Line> lines = new ArrayList<>(drawing.head());
     List<Screen.Line> bottom = drawing.bottom();
     List<Screen.Line> body = drawing.body();
-    // What is said in more than one line covers the end of the list, until the next key.
+    // A multi-line message covers the end of the list until the next key press.
     int left = Math.max(0, room + 1 - bottom.size());
     lines.addAll(body.subList(0, Math.min(left, body.size())));
     while (lines.size() < height - bottom.size()) {
@@ -94,7 +94,9 @@ final class ScreenRenderer {
     return new Screen(lines.subList(Math.max(0, lines.size() - height), lines.size()));
   }
 
-  /** Without the bottom line and empty ones: what is printed once. All nodes are in it. */
+  /**
+   * Renders the output of {@code --once}: all nodes, without the footer or trailing blank lines.
+   */
   static Screen once(ClusterSnapshot cluster, ViewState view, Instant now, int width, int height) {
     int high = Math.max(height, cluster.nodes().size() + FRAME + 1);
     ScreenRenderer drawing = new ScreenRenderer(cluster, view, null, now, width, room(high), true);
@@ -106,17 +108,17 @@ final class ScreenRenderer {
     return new Screen(lines);
   }
 
-  /** How many lines there are between the first two and the last. */
+  /** Returns the number of lines between the header and the footer. */
   static int room(int height) {
     return Math.max(0, height - FRAME);
   }
 
-  /** How many panels of bars there is room for, one below the other. */
+  /** Returns the number of node panels that fit on the screen. */
   static int panels(int height) {
     return Math.max(1, room(height) / PANEL_LEAST);
   }
 
-  /** How many lines the text of a page has; 0 for a list. */
+  /** Returns the number of lines of a text page, or 0 for a list. */
   static int length(ClusterSnapshot cluster, ViewState view) {
     return switch (view.top().page()) {
       case HELP -> HELP.size();
@@ -154,7 +156,10 @@ final class ScreenRenderer {
     return List.of(first, new Screen.Writer(width).add(second).right(about, Style.BOLD).done());
   }
 
-  /** Which part of a list is shown and in what order; empty when it is all of it, as it came. */
+  /**
+   * Describes the scroll position, filter and sort order. Empty if the whole page is shown in its
+   * default order.
+   */
   private String about() {
     Frame top = view.top();
     if (top.page().isText()) {
@@ -212,7 +217,7 @@ final class ScreenRenderer {
     return List.of(new Screen.Writer(width).put(" " + keys + "  h help  q quit").done());
   }
 
-  /** A sentence in as many lines as it takes, broken between words. */
+  /** Wraps a message at word boundaries. */
   private List<Screen.Line> said(String text) {
     List<Screen.Line> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();
@@ -250,7 +255,7 @@ final class ScreenRenderer {
     };
   }
 
-  /** Text from a line on, as much of it as fills the room. */
+  /** Returns the text from the given line on, without scrolling past the last screenful. */
   private List<Screen.Line> from(int line, List<Screen.Line> lines) {
     return lines.subList(Math.clamp(line, 0, Math.max(0, lines.size() - room)), lines.size());
   }
@@ -287,7 +292,7 @@ final class ScreenRenderer {
 
   private void below(List<Screen.Line> lines, int room) {
     List<List<JsonValue>> lists = List.of(cluster.processes(), cluster.jobs(), cluster.moves());
-    // A blank and the heads before the rows of each; nothing at all for what is empty.
+    // Each list also needs a blank line and a header. Empty lists get no rows.
     List<Integer> shares =
         ScreenLayout.share(
             room, lists.stream().map(list -> list.isEmpty() ? 0 : list.size() + 2).toList());

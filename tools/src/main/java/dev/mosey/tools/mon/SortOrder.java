@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** In which order a list is. What is measured comes with the greatest first, unknown ones last. */
+/** The sort order of a list. Numeric values sort in descending order, with unknown values last. */
 enum SortOrder {
   GIVEN(""),
   CPU("CPU"),
@@ -33,12 +33,12 @@ enum SortOrder {
     this.title = title;
   }
 
-  /** For people; empty for the order in which the node gives them. */
+  /** Returns the display name, which is empty for the API's default order. */
   String title() {
     return title;
   }
 
-  /** The orders of a page's list; empty when it has one only. */
+  /** Returns the orders that a page supports; empty if the page cannot be sorted. */
   static List<SortOrder> of(Page page) {
     return switch (page) {
       case NODES -> OF_NODES;
@@ -47,19 +47,19 @@ enum SortOrder {
     };
   }
 
-  /** What comes after this one, round and round. */
+  /** Returns the page's next order, wrapping around after the last. */
   SortOrder next(Page page) {
     List<SortOrder> all = of(page);
     return all.isEmpty() ? this : all.get((all.indexOf(this) + 1) % all.size());
   }
 
-  /** One item and what it is put in order by. */
+  /** An item with its precomputed sort keys. */
   private record Keyed(JsonValue item, double figure, String text) {}
 
   /**
-   * Puts a list in order; equals stay as they were.
+   * Returns the items in this order. The sort is stable.
    *
-   * @param at when it was so
+   * @param at the time of the snapshot
    */
   List<JsonValue> sort(List<JsonValue> items, Instant at, boolean reversed) {
     if (this == GIVEN) {

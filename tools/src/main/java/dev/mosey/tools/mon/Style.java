@@ -1,9 +1,9 @@
 package dev.mosey.tools.mon;
 
 /**
- * How a piece of text looks; without colours bold and reversed remain. No two are told apart by red
- * and green: cyan, yellow and magenta differ also for those who see these alike, and by their
- * lightness. Nothing is said by colour alone.
+ * Text styles. Without colour, only bold and reverse video remain. The palette avoids red and
+ * green: cyan, yellow and magenta differ in lightness and remain distinct for colour-blind users.
+ * No information is conveyed by colour alone.
  */
 enum Style {
   PLAIN("", ""),
@@ -25,7 +25,7 @@ enum Style {
     this.none = none;
   }
 
-  /** The text with what a terminal needs to show it so: the 16 colours, or none. */
+  /** Wraps the text in this style's ANSI escape sequences. */
   String dress(String text, boolean coloured) {
     String code = coloured ? colours : none;
     return code.isEmpty() ? text : "\033[" + code + "m" + text + "\033[0m";

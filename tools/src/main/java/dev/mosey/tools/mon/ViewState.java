@@ -5,19 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the user looks at.
+ * The immutable state of the monitor's user interface.
  *
- * @param frames where they are, and below it from where they came
- * @param look how lists are shown
- * @param prompt what they are being asked, or null
- * @param message what came of what they did, or null
+ * @param frames the navigation stack, with the current page last
+ * @param look the display options for lists
+ * @param prompt the active prompt, or null
+ * @param message the status message, or null
  */
 record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String message) {
   ViewState {
     frames = List.copyOf(frames);
   }
 
-  /** A kind of page. */
   enum Page {
     NODES,
     PROCESSES,
@@ -28,7 +27,7 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
     PROCESS,
     HELP;
 
-    /** The next of those that Tab goes through. */
+    /** Returns the page that Tab switches to. */
     Page next() {
       return switch (this) {
         case NODES -> PROCESSES;
@@ -39,38 +38,38 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
       };
     }
 
-    /** Whether it is text to be read, and no list with a chosen row. */
+    /** True for a page of scrollable text, as opposed to a list with a selected row. */
     boolean isText() {
       return this == PROCESS || this == HELP;
     }
   }
 
   /**
-   * A page being looked at.
+   * An entry of the navigation stack.
    *
-   * @param subject which node or process it is of; null for a list
-   * @param selected the id of the chosen row; null: none was chosen yet
-   * @param index where that row was: what takes its place when it is gone; of text the first line
-   *     that is shown
-   * @param filter what the rows that are shown contain; empty for all
+   * @param subject the node or task of a detail page; null for a list
+   * @param selected the id of the selected row; null if none has been selected yet
+   * @param index the last position of the selected row, used if that row disappears; on a text
+   *     page, the first visible line
+   * @param filter the text that rows must contain; empty to show all
    */
   record Frame(Page page, String subject, String selected, int index, String filter) {
     Frame(Page page, String subject, String selected, int index) {
       this(page, subject, selected, index, "");
     }
 
-    /** The page of a list, from its beginning. */
+    /** Opens a page at its first row. */
     static Frame of(Page page) {
       return new Frame(page, null, null, 0);
     }
 
-    /** Where the chosen row is now; 0 for an empty list. */
+    /** Returns the current index of the selected row, or 0 for an empty list. */
     int at(List<String> rows) {
       int found = selected == null ? -1 : rows.indexOf(selected);
       return found >= 0 ? found : Math.clamp(index, 0, Math.max(0, rows.size() - 1));
     }
 
-    /** With another row chosen. */
+    /** Returns a copy with the given row selected. The index is clamped to the list. */
     Frame choose(List<String> rows, int wanted) {
       if (rows.isEmpty()) {
         return new Frame(page, subject, null, 0, filter);
@@ -79,26 +78,24 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
       return new Frame(page, subject, rows.get(index), index, filter);
     }
 
-    /** Text from another line on. */
+    /** Returns a copy of a text page that is scrolled to the given line. */
     Frame from(int line) {
       return new Frame(page, subject, null, line, filter);
     }
 
-    /** With other rows. */
     Frame filtered(String text) {
       return new Frame(page, subject, selected, index, text);
     }
   }
 
   /**
-   * What can be done.
+   * An operation on a node or a task.
    *
-   * @param verb the word for people, and of a node also the API's
-   * @param subject which node or process
-   * @param target where a process is to go, or what is to be done with it; null for a node
+   * @param verb the operation's display name; for a node also its name in the API
+   * @param subject the node name or task id
+   * @param target the migration target, {@code freeze} or {@code continue}; null for a node
    */
   record Action(String verb, String subject, String target) {
-    /** What the user is asked. */
     String question() {
       String action =
           switch (verb) {
@@ -116,63 +113,59 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
     }
   }
 
-  /** What one sees first. */
   static ViewState first(BarMetric display) {
     return new ViewState(List.of(Frame.of(Page.NODES)), ListOptions.first(display), null, null);
   }
 
-  /** Where the user is. */
   Frame top() {
     return frames.getLast();
   }
 
-  /** What the bars of the last panel are of. */
+  /** Returns the metric of the last panel. */
   BarMetric display() {
     return look.panels().getLast();
   }
 
-  /** Down to a page. */
+  /** Opens a page on top of the current one. */
   ViewState into(Frame frame) {
     List<Frame> more = new ArrayList<>(frames);
     more.add(frame);
     return new ViewState(more, look, null, null);
   }
 
-  /** Back to where they came from; the first page stays. */
+  /** Returns to the previous page, if there is one. */
   ViewState back() {
     return frames.size() == 1
         ? this
         : new ViewState(frames.subList(0, frames.size() - 1), look, null, null);
   }
 
-  /** To another list. */
+  /** Replaces the navigation stack with a single page. */
   ViewState to(Page page) {
     return new ViewState(List.of(Frame.of(page)), look, null, null);
   }
 
-  /** With this instead of where they are. */
+  /** Returns a copy with the current frame replaced. */
   ViewState with(Frame frame) {
     List<Frame> changed = new ArrayList<>(frames);
     changed.set(changed.size() - 1, frame);
     return new ViewState(changed, look, prompt, message);
   }
 
-  /** With lists shown otherwise. */
   ViewState with(ListOptions other) {
     return new ViewState(frames, other, prompt, message);
   }
 
-  /** With a question, or null. */
+  /** Returns a copy with the given prompt, which may be null, and without a message. */
   ViewState with(Prompt asked) {
     return new ViewState(frames, look, asked, null);
   }
 
-  /** With something said. */
   ViewState saying(String said) {
     return new ViewState(frames, look, prompt, said);
   }
 
-  /** What the list of where they are has without a filter; empty where there is none. */
+  /** Returns the unfiltered items of the current page; empty for a text page. */
   List<JsonValue> all(ClusterSnapshot cluster) {
     Frame top = top();
     return switch (top.page()) {
@@ -189,7 +182,7 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
     };
   }
 
-  /** The items of where they are, filtered and in order. */
+  /** Returns the filtered and sorted items of the current page. */
   List<JsonValue> items(ClusterSnapshot cluster) {
     Frame top = top();
     List<JsonValue> kept = Filter.of(top.filter(), all(cluster));
@@ -197,11 +190,11 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
         .sort(kept, cluster.at(), look.reversed() && !SortOrder.of(top.page()).isEmpty());
   }
 
-  /** What names the rows of these items. */
+  /** Returns the row id of each item. */
   List<String> rows(List<JsonValue> items) {
     return switch (top().page()) {
       case NODES -> items.stream().map(node -> node.text("name", "-")).toList();
-      // A process may have moved often: a move is known by its time, too.
+      // A task can migrate several times, so the row id includes the time.
       case MOVES ->
           items.stream().map(each -> each.text("id", "-") + "@" + each.text("at")).toList();
       case PROCESSES, QUEUE, ENDED, NODE, PROCESS, HELP ->
@@ -209,7 +202,7 @@ record ViewState(List<Frame> frames, ListOptions look, Prompt prompt, String mes
     };
   }
 
-  /** The ids of the rows of where they are; empty where there are none. */
+  /** Returns the row ids of the current page; empty for a text page. */
   List<String> rows(ClusterSnapshot cluster) {
     return rows(items(cluster));
   }

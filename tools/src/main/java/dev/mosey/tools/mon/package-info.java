@@ -1,5 +1,5 @@
 /**
- * The monitor: what the API said and what the user looks at become a screen by pure functions; a
- * thin loop reads keys and paints.
+ * The {@code mon} monitor. Pure functions render API responses and the view state into a screen,
+ * and a thin event loop reads keys and repaints.
  */
 package dev.mosey.tools.mon;

@@ -11,7 +11,7 @@ import dev.mosey.tools.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code mosctl audit}: who has done what in a cluster that several people share. */
+/** {@code mosctl audit}: shows the audit log of a multi-user cluster. */
 final class AuditCommand {
   private static final Option LIMIT =
       Option.value("-n, --limit", "N", "Show the newest N entries, 1 to 1000 (default: 100).");

@@ -10,7 +10,7 @@ import dev.mosey.tools.output.Table;
 import dev.mosey.tools.output.Units;
 import java.util.List;
 
-/** {@code bestnode}: where a new process would go. */
+/** {@code bestnode}: prints the node on which a new task would be placed. */
 public final class Bestnode {
   private static final Option MEMORY =
       Option.value("-m", "MB", "Require this much memory per process, e.g. 500 or 2G.");
@@ -81,7 +81,7 @@ public final class Bestnode {
         return answer;
       }
       try {
-        // sleeps because nodes tell nobody when they become free
+        // sleeps because there is no notification when a node becomes available
         Thread.sleep(ASK_AGAIN_MILLIS);
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();

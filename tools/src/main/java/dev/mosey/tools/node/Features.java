@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** {@code features}: what each node can do, and what the whole cluster can. */
+/** {@code features}: shows the capabilities of each node, and those common to all hosts. */
 public final class Features {
   private static final Operand NODE =
       Operand.any(
@@ -118,7 +118,9 @@ public final class Features {
     run.notes(all);
   }
 
-  /** What jobs can ask for with --need and --where, as {@code gpu=2 ssd}. */
+  /**
+   * Formats the resources and labels that --need and --where can request, e.g. {@code gpu=2 ssd}.
+   */
   static String has(JsonValue node) {
     List<String> words = new ArrayList<>();
     node.get("resources")

@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The verbs of {@code mosctl} about what is at home on a node, and about the node's cluster. */
+/**
+ * The {@code mosctl} subcommands for a home's own jobs, raw node statistics and partner clusters.
+ */
 final class HomeSubcommands {
   private static final Duration MOVE = Duration.ofMinutes(10);
   private static final double DEADLINE_SECONDS = 60;
@@ -21,7 +23,7 @@ final class HomeSubcommands {
 
   private HomeSubcommands() {}
 
-  /** Each process of its home that runs elsewhere comes back, one after the other. */
+  /** Migrates each of a home's remotely running tasks back to the home, one at a time. */
   static int bring(CommandContext run) {
     List<JsonValue> results = new ArrayList<>();
     for (String node : NodeSubcommands.names(run)) {
@@ -30,7 +32,10 @@ final class HomeSubcommands {
     return NodeSubcommands.said(run, results);
   }
 
-  /** Guests out, its own back, and neither again until {@code rejoin}. */
+  /**
+   * Expels a node's guests and brings its own tasks home. The node stays isolated until {@code
+   * rejoin}.
+   */
   static int isolate(CommandContext run) {
     List<JsonValue> results = new ArrayList<>();
     for (String node : NodeSubcommands.names(run)) {
@@ -76,7 +81,10 @@ final class HomeSubcommands {
         .put("away", stillAway);
   }
 
-  /** Drains it, waits for the jobs of its home to end, and ends its daemon. */
+  /**
+   * Drains a node and waits for its own jobs. Shuts the daemon down if they all finish before the
+   * deadline.
+   */
   static int retire(CommandContext run) {
     String typed = run.in().text(Mosctl.DEADLINE);
     double seconds = typed == null ? DEADLINE_SECONDS : Units.seconds("--deadline", typed);
@@ -128,7 +136,7 @@ final class HomeSubcommands {
     }
   }
 
-  /** Each figure of a node in a line of its own, as it comes. */
+  /** Prints each field of a node on its own line, unformatted. */
   static int raw(CommandContext run) {
     List<JsonValue> nodes = new ArrayList<>();
     for (String name : NodeSubcommands.names(run)) {
@@ -150,7 +158,7 @@ final class HomeSubcommands {
     return 0;
   }
 
-  /** Whether partners' jobs come to the cluster of the node that is asked. */
+  /** Allows or blocks partners' jobs in the cluster of the connected node. */
   static int grid(CommandContext run, boolean open) {
     List<String> asked = run.in().operands().stream().map(Setcl::name).toList();
     JsonValue now = run.client().ask(Request.get("/partners")).json();
@@ -174,7 +182,7 @@ final class HomeSubcommands {
     return 0;
   }
 
-  /** The priority that a partner's jobs have here. */
+  /** Sets the priority of a partner's jobs in this cluster. */
   static int priority(CommandContext run) {
     List<String> typed = run.in().operands();
     int priority;

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What moves cost between nodes: {@code tune measure}, {@code tune costs}, and MOSIX's {@code
- * prep_tune} and {@code tune_mosix}.
+ * The commands that measure and show migration costs between nodes: {@code tune measure}, {@code
+ * tune costs}, and MOSIX's {@code prep_tune} and {@code tune_mosix}.
  */
 final class MeasureSubcommands {
   private static final Option FROM =
@@ -30,7 +30,7 @@ final class MeasureSubcommands {
   private static final Operand TO =
       Operand.any("NODE", Values.NODE, "Target nodes (default: all).");
 
-  /** One way, on a slow network. */
+  /** Long enough to measure one link on a slow network. */
   private static final Duration ONE_WAY = Duration.ofSeconds(60);
 
   private static final double MILLION = 1e6;
@@ -38,7 +38,7 @@ final class MeasureSubcommands {
 
   private MeasureSubcommands() {}
 
-  /** The verbs of {@code tune}. */
+  /** Returns the {@code measure} and {@code costs} subcommands of {@code tune}. */
   static List<Command<CommandContext>> verbs() {
     return List.of(
         CommandContext.command("measure", "Measure the cost of migrating to other nodes")
@@ -59,7 +59,6 @@ final class MeasureSubcommands {
                 }));
   }
 
-  /** {@code prep_tune}. */
   static Command<CommandContext> prepare() {
     return CommandContext.command("prep_tune", "Check that nodes are ready for 'tune measure'")
         .details(
@@ -71,7 +70,6 @@ final class MeasureSubcommands {
         .does(MeasureSubcommands::ready);
   }
 
-  /** {@code tune_mosix}. */
   static Command<CommandContext> all() {
     return CommandContext.command("tune_mosix", "Measure migration costs between all nodes")
         .details("Runs 'tune measure' from each node in turn.")

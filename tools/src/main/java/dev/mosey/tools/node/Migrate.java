@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code migrate}: moves a process by hand. */
+/** {@code migrate}: migrates, freezes or checkpoints a task manually. */
 public final class Migrate {
   private static final Option NO_WAIT =
       Option.flag("--no-wait", "Return at once, without waiting for the result.");

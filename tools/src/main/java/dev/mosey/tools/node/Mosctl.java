@@ -8,7 +8,7 @@ import dev.mosey.tools.CommandContext;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code mosctl}: switches and status of nodes. */
+/** {@code mosctl}: shows the status of nodes and administers them. */
 public final class Mosctl {
   static final Option DEADLINE =
       Option.value(

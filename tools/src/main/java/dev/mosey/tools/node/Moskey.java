@@ -29,7 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code moskey}: who has the cluster's key belongs to the cluster. */
+/** {@code moskey}: manages the cluster key, which grants membership in the cluster. */
 public final class Moskey {
   private static final Option SEED =
       Option.value(
@@ -189,7 +189,7 @@ public final class Moskey {
     return 0;
   }
 
-  /** Makes the key what it was before a join that was refused. */
+  /** Restores the previous key after a failed join, or deletes the key if there was none. */
   private static void takeBack(CommandContext run, Optional<KeyMaterial> before) {
     try {
       KeyDirectory keys = run.keys().directory();
@@ -216,7 +216,7 @@ public final class Moskey {
     }
   }
 
-  /** Puts the key there; returns the one before. */
+  /** Saves the key and returns the previous one. */
   private static Optional<KeyMaterial> keep(CommandContext run, KeyMaterial key) {
     try {
       Optional<KeyMaterial> present = run.keys().directory().read();
@@ -235,7 +235,7 @@ public final class Moskey {
     }
   }
 
-  /** The address by which the first seed reaches this machine. */
+  /** Returns this machine's address on the route to the first seed. */
   private static String ownAddress(List<String> seeds) {
     NodeAddress seed = NodeAddress.parse(seeds.getFirst());
     try {
@@ -279,7 +279,10 @@ public final class Moskey {
     return 0;
   }
 
-  /** Whether the caller's key is not that one: no node has its directory here. */
+  /**
+   * True if the caller still has a different key, which happens when no node uses the caller's key
+   * directory.
+   */
   private static boolean hasAnother(CommandContext run, String fingerprint) {
     try {
       return run.keys()

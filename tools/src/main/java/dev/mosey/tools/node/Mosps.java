@@ -16,7 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code mosps}: ps over the cluster. */
+/** {@code mosps}: lists running tasks across the cluster, like ps. */
 public final class Mosps {
   private static final Option USER =
       Option.value("-u, --user", "USER", "Show only this user's processes.");
@@ -127,7 +127,7 @@ public final class Mosps {
     run.table(table);
   }
 
-  /** MOSIX's letters. */
+  /** Returns the value of the FRZ column, using MOSIX's letters. */
   private static String frozen(JsonValue item) {
     return switch (item.text("frozen", "")) {
       case "hand" -> "M";

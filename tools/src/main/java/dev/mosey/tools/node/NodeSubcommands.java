@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What {@code mosctl} does. */
+/** Implements the {@code mosctl} subcommands that query and control nodes. */
 final class NodeSubcommands {
   private static final double DEADLINE_SECONDS = 60;
   private static final double BACKUP_SECONDS = 3_600;
@@ -54,7 +54,10 @@ final class NodeSubcommands {
     return new JsonValue.Members().put("items", nodes);
   }
 
-  /** What a newcomer tries first is to move a program that knows nothing of it. */
+  /**
+   * Reports whether live migration is available, because new users tend to try migrating an
+   * unmodified program first.
+   */
   private static void tellOfMoves(CommandContext run, List<JsonValue> nodes) {
     List<JsonValue> hosts =
         nodes.stream()
@@ -127,7 +130,7 @@ final class NodeSubcommands {
       table.row(cells);
     }
     if (run.table(table)) {
-      // On standard error: a line of the table is a node.
+      // Notes go to standard error, so that standard output keeps one line per node.
       nodes.stream()
           .filter(node -> !note(run, node).isEmpty())
           .forEach(node -> run.note(node.text("name") + ": " + note(run, node)));
@@ -137,7 +140,10 @@ final class NodeSubcommands {
     }
   }
 
-  /** How old the loads are that it goes by; only the node that answers tells it. */
+  /**
+   * Prints the age of the load reports that a node has received. Only the connected node provides
+   * this.
+   */
   private static void ages(CommandContext run, JsonValue node) {
     JsonValue ages = node.get("ages");
     if (Double.isNaN(ages.number("average"))) {
@@ -150,7 +156,7 @@ final class NodeSubcommands {
             node.text("name"),
             ages.number("average"),
             ages.number("maximal"));
-    // Two nodes are too few for the formula.
+    // The expected age is undefined for a cluster of two nodes.
     double expected = ages.number("expected");
     String formula =
         Double.isNaN(expected)
@@ -188,7 +194,10 @@ final class NodeSubcommands {
     return String.join("; ", notes);
   }
 
-  /** stay, nostay, block, noblock, expel, drain, undrain, shutdown. */
+  /**
+   * Runs a subcommand that maps to the node action of the same name, such as block, drain or
+   * shutdown.
+   */
   static int switched(CommandContext run) {
     String typed = run.in().text(Mosctl.DEADLINE);
     double deadline = typed == null ? DEADLINE_SECONDS : Units.seconds("--deadline", typed);
@@ -205,7 +214,7 @@ final class NodeSubcommands {
     try {
       speed = Double.parseDouble(run.in().operand());
     } catch (NumberFormatException notANumber) {
-      // said below
+      // NaN fails the range check below.
     }
     if (!(speed >= 0.01 && speed <= 100)) {
       throw Failure.usage(
@@ -220,7 +229,7 @@ final class NodeSubcommands {
   static int backup(CommandContext run) {
     List<String> operands = run.in().operands();
     String target = directory(run, "DIRECTORY");
-    // All of it is copied and synced before the answer.
+    // The node responds only after it has copied and synced all data.
     JsonValue.Members body =
         new JsonValue.Members().put("directory", target).put("deadline_seconds", BACKUP_SECONDS);
     Duration patience = Duration.ofSeconds((long) BACKUP_SECONDS);
@@ -287,14 +296,16 @@ final class NodeSubcommands {
     return said(run, results);
   }
 
-  /** With its name, where the node has not said it. */
+  /** Adds the node's name and a default message to a response. */
   private static JsonValue result(String name, String verb, JsonValue answer) {
     JsonValue.Members result = new JsonValue.Members();
     answer.members().forEach(result::put);
     return result.put("node", name).put("message", answer.text("message", verb));
   }
 
-  /** Prints what came of it, node by node; exits with 1 when something is left there. */
+  /**
+   * Prints each node's result. Returns exit code 1 if any tasks remain or were not brought home.
+   */
   static int said(CommandContext run, List<JsonValue> results) {
     boolean anyLeft = false;
     for (JsonValue result : results) {
@@ -325,7 +336,7 @@ final class NodeSubcommands {
     return anyLeft ? Failure.REFUSED : 0;
   }
 
-  /** The nodes that were typed; without any the one that is asked. */
+  /** Returns the nodes named on the command line, or else the connected node. */
   static List<String> names(CommandContext run) {
     return names(run, run.in().operands());
   }
@@ -336,13 +347,16 @@ final class NodeSubcommands {
         : typed.stream().map(NodeSubcommands::name).toList();
   }
 
-  /** The name of the node that is asked; several of one's own are no answer to "which". */
+  /**
+   * Returns the name of the connected node. Fails as ambiguous if the user runs several local nodes
+   * and has selected none.
+   */
   private static String asked(CommandContext run) {
     boolean chosen = run.in().has(Common.NODE) || run.caller().variable("MOSEY_NODE") != null;
     if (!chosen && run.client().endpoints().size() > 1) {
       List<String> own = run.client().endpoints().stream().map(e -> e.node()).toList();
       List<String> words = new ArrayList<>(List.of("mosctl", run.in().command().name()));
-      words.addAll(run.in().operands()); // a directory or a speed comes first
+      words.addAll(run.in().operands()); // A directory or speed operand precedes the node.
       words.add(own.getFirst());
       throw Failure.usage(
           "no node given, and several of your nodes run on this machine: " + String.join(", ", own),

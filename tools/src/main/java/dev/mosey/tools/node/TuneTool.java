@@ -12,7 +12,7 @@ import dev.mosey.tools.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code tune}: the thresholds that steer the balancer. */
+/** {@code tune}: shows and sets the tuning parameters of the load balancer. */
 public final class TuneTool {
   private static final Option SET =
       Option.value(
@@ -46,12 +46,12 @@ public final class TuneTool {
     return verbs;
   }
 
-  /** The model of {@code prep_tune}. */
+  /** Returns the definition of the {@code prep_tune} command. */
   public static Command<CommandContext> prepare() {
     return MeasureSubcommands.prepare();
   }
 
-  /** The model of {@code tune_mosix}. */
+  /** Returns the definition of the {@code tune_mosix} command. */
   public static Command<CommandContext> all() {
     return MeasureSubcommands.all();
   }
@@ -69,7 +69,8 @@ public final class TuneTool {
     }
     Response answer = run.client().ask(Request.send("PATCH", "/tunes", body));
     if (answer.status() == UNPROCESSABLE) {
-      // The nodes know the names and ranges; a wrong one was typed all the same.
+      // Only the nodes know the valid names and ranges, but an invalid value is still a usage
+      // error.
       throw Failure.usage(answer.failure().getMessage(), answer.failure().hint());
     }
     JsonValue page = answer.json();

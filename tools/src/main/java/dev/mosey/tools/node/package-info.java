@@ -1,2 +1,5 @@
-/** Tools about nodes and running processes: mosps, migrate, mosctl, bestnode, tune, moskey. */
+/**
+ * Commands for nodes and running tasks: mosps, migrate, mosctl, bestnode, features, tune and
+ * moskey.
+ */
 package dev.mosey.tools.node;

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the user's environment and configuration file say of things that {@code mosixd} gives its
- * nodes by flags, which would win over both: so it gives those where it was told no others. The
- * file is read only if there is one: it takes a process of its own.
+ * Reads the node name, address, ports and data directory from the user's environment and
+ * configuration file. {@code mosixd} passes flags that override both sources, so it uses these
+ * values as its defaults. Reading the file needs a helper process, and is skipped if the file does
+ * not exist.
  */
 final class ConfiguredDefaults {
   private static final String AUTO = "auto";
@@ -32,9 +33,10 @@ final class ConfiguredDefaults {
   }
 
   /**
-   * Reads it.
+   * Loads the defaults.
    *
-   * @throws dev.mosey.protocol.option.Failure when there is a fault in it: no node would start
+   * @throws dev.mosey.protocol.option.Failure if the file is invalid, since no node could start
+   *     with it
    */
   static ConfiguredDefaults of(CommandContext run) {
     String variable = run.caller().variable("MOSD_CONFIG");
@@ -46,22 +48,22 @@ final class ConfiguredDefaults {
         run.caller(), Files.exists(file) ? Configuration.read(run, file, KEYS) : null);
   }
 
-  /** This machine's node: its name as set, else the short host name. */
+  /** Returns the configured node name, or else the short host name. */
   String name() {
     String set = set("mosd.name");
     return set == null || set.equals(AUTO) ? hostName() : set;
   }
 
-  /** Its address, or the other one when none is set. */
+  /** Returns the configured address, or else the fallback. */
   String host(String other) {
     String set = set("mosd.host");
     return set == null ? other : set;
   }
 
   /**
-   * A port, or the other one when it is left open.
+   * Returns a configured port, or the fallback if the port is unset or 0.
    *
-   * @throws Failure when the environment has something else there
+   * @throws Failure if the environment variable is not a valid port
    */
   int port(String key, int other) {
     String set = set("mosd." + key);
@@ -77,7 +79,7 @@ final class ConfiguredDefaults {
     return Integer.parseInt(set);
   }
 
-  /** A data directory of its own, or null when it is in the usual place. */
+  /** Returns the configured data directory, or null for the default location. */
   String data() {
     String set = set("mosd.data");
     return set == null || set.equals(AUTO) ? null : set;
@@ -95,13 +97,13 @@ final class ConfiguredDefaults {
     return read != null && read.sets(key) ? read.text(key) : null;
   }
 
-  /** The short host name as a node's name, as mosd would take it. */
+  /** Derives a node name from the short host name, as mosd does. */
   private static String hostName() {
     String name = "node";
     try {
       name = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
     } catch (IOException notLinux) {
-      // The name above will do.
+      // Keep the default name.
     }
     String tidy = name.split("\\.")[0].toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "-");
     try {

@@ -39,10 +39,12 @@ final class Daemons {
     this.nodes = nodes;
   }
 
-  /** A daemon that was started, here or by an earlier command, and may not be ready yet. */
+  /** A daemon that this or an earlier command has started, and that may not be ready yet. */
   record Started(String name, ProcessHandle process) {}
 
-  /** The running node of this name; null also while its daemon is being replaced. */
+  /**
+   * Returns the running node with this name, or null if there is none or its daemon is restarting.
+   */
   RunNote running(String name) {
     for (RunNote note : run.keys().running()) {
       if (note.name().equals(name) && note.alive() && !isBeingReplaced(note)) {
@@ -53,7 +55,8 @@ final class Daemons {
   }
 
   /**
-   * Tells apart the notes that a node's daemons leave one after the other; "" where there is none.
+   * Returns the modification time of a node's run file, which distinguishes successive daemons; ""
+   * if there is no file.
    */
   String noteOf(String name) {
     try {
@@ -64,7 +67,10 @@ final class Daemons {
     }
   }
 
-  /** The live process that was started last under this name and is not ready yet, or null. */
+  /**
+   * Returns the process that was last started under this name, or null if it has exited. It may not
+   * be ready yet.
+   */
   RunNote starting(String name) {
     try {
       RunNote note = CallerKeys.note(Files.readString(nodes.started(name)));
@@ -74,7 +80,10 @@ final class Daemons {
     }
   }
 
-  /** Starts one in the background, in a session of its own, so that no terminal ends it. */
+  /**
+   * Starts a daemon in the background, in its own session so that closing the terminal does not
+   * kill it.
+   */
   Started start(LocalNodeSettings.Recorded node) {
     Path log = nodes.log(node.name());
     List<String> command = new ArrayList<>();
@@ -94,7 +103,7 @@ final class Daemons {
       ProcessBuilder builder = new ProcessBuilder(command);
       builder.environment().clear();
       builder.environment().putAll(run.caller().environment());
-      // The daemon's own directory is another one than the caller's.
+      // The daemon's working directory differs from the caller's.
       builder
           .environment()
           .computeIfPresent(
@@ -136,12 +145,13 @@ final class Daemons {
   }
 
   /**
-   * A program by the name that its user has for it. That may be a link, which leads to the next
-   * version when a node is restarted.
+   * Finds a program on a search path. Symbolic links are not resolved, so that a restart picks up
+   * an upgraded version.
    *
-   * @param path folders; the relative ones are left out, as the daemon runs in another
-   * @param own the file that it must be; null: any
-   * @return null when there is none
+   * @param path colon-separated directories; relative ones are skipped because the daemon has a
+   *     different working directory
+   * @param own the file that the result must refer to, or null for any
+   * @return null if the program is not found
    */
   static Path onPath(String program, String path, Path own) {
     for (String folder : path == null ? new String[0] : path.split(":")) {
@@ -162,9 +172,9 @@ final class Daemons {
   }
 
   /**
-   * Waits until it is ready.
+   * Waits until the daemon is ready.
    *
-   * @param deadline by {@link System#nanoTime}
+   * @param deadline a {@link System#nanoTime} value
    */
   RunNote awaitReady(Started started, long deadline) {
     while (true) {
@@ -186,8 +196,8 @@ final class Daemons {
   }
 
   /**
-   * A node that was in a cluster waits for most of the others, so that there are never two. When
-   * these are up it may have said itself what keeps it.
+   * Explains why a node is not ready. To prevent split brain, a former cluster member waits for a
+   * quorum. If most local nodes are running, the daemon's log may give another reason.
    */
   private Failure late(String name) {
     DaemonError obstacle = joinObstacle(name);
@@ -252,7 +262,7 @@ final class Daemons {
     }
   }
 
-  /** Where the log of its last start begins. */
+  /** Returns the offset in the log at which the node's latest start begins. */
   private long logFrom(String name) {
     try {
       return (long) JsonText.parse(Files.readString(nodes.started(name))).number("log_from");
@@ -261,7 +271,7 @@ final class Daemons {
     }
   }
 
-  /** Whether this node sees all of these up. */
+  /** Returns whether a node sees all of the given nodes as up. */
   boolean knows(RunNote note, List<RunNote> others) {
     try (Client client = Client.of(run.caller(), note.nearest(), run.keys())) {
       JsonValue nodes = client.askHere(Request.get("/nodes?limit=500")).json();
@@ -276,18 +286,18 @@ final class Daemons {
     }
   }
 
-  /** Asks for an orderly end: the node drains first. */
+  /** Sends SIGTERM, on which the node drains and exits. */
   void stop(RunNote note) {
     ProcessHandle.of(note.pid()).ifPresent(ProcessHandle::destroy);
   }
 
   /**
-   * Asks it to let another daemon take its place; one that somebody else has asked already is on
-   * its way, and answers nobody.
+   * Asks a daemon to restart in place. A daemon that does not respond because it is already
+   * restarting is not an error.
    *
-   * @param host the address by which others are to reach that one, or null for the same
-   * @return whether it has seen to it that the other one takes its settings
-   * @throws Failure when it refuses
+   * @param host the new daemon's address, or null to keep the current one
+   * @return whether the daemon has verified that its successor will accept the settings
+   * @throws Failure if the request is rejected
    */
   boolean restart(RunNote note, String host) {
     try (Client client = Client.of(run.caller(), note.nearest(), run.keys())) {
@@ -308,7 +318,10 @@ final class Daemons {
     }
   }
 
-  /** Whoever ends closes its connections a moment before its port. */
+  /**
+   * Waits briefly for signs of a restart, because a stopping daemon closes its connections just
+   * before its port.
+   */
   private static boolean comesToBeReplaced(RunNote note) {
     long deadline = System.nanoTime() + LEAVES_NANOS;
     while (!isBeingReplaced(note)) {
@@ -320,13 +333,13 @@ final class Daemons {
     return true;
   }
 
-  /** Whether it lives and listens no more. */
+  /** True if the process is alive but no longer listening. */
   private static boolean isBeingReplaced(RunNote note) {
     URI url = URI.create(note.nearest());
     return note.alive() && Ports.isFree(url.getPort(), url.getHost());
   }
 
-  /** Whether it has ended before the deadline. */
+  /** Waits for the daemon to exit. Returns false if the deadline passes first. */
   boolean awaitEnd(RunNote note, long deadline) {
     while (note.alive()) {
       if (System.nanoTime() > deadline) {
@@ -337,7 +350,7 @@ final class Daemons {
     return true;
   }
 
-  /** Ends one that is not wanted: in order, if it does so soon. */
+  /** Stops a daemon gracefully, and kills it if it does not exit in time. */
   void end(RunNote note) {
     stop(note);
     if (!awaitEnd(note, System.nanoTime() + END_NANOS)) {
@@ -348,7 +361,7 @@ final class Daemons {
 
   static void pause() {
     try {
-      // sleeps because another process is awaited, which tells nobody but by its files
+      // sleeps because the daemon is a separate process whose state must be polled
       Thread.sleep(LOOK_AGAIN_MILLIS);
     } catch (InterruptedException callerLeft) {
       throw Failure.refused("interrupted", null);

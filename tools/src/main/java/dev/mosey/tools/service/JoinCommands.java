@@ -21,30 +21,34 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** How a cluster gets more machines: by {@code moskey invite}, {@code join} and {@code add}. */
+/**
+ * Code shared by the commands that add machines to a cluster: {@code moskey invite}, {@code join}
+ * and {@code add}.
+ */
 public final class JoinCommands {
   private static final double PATIENCE_SECONDS = 150;
   private static final int CONNECT_MILLIS = 5_000;
 
-  /** Addresses of documentation: what would go out there goes to all the world. */
+  /** Addresses reserved for documentation, used to look up the default route. */
   private static final List<String> ANYWHERE = List.of("192.0.2.1", "2001:db8::1");
 
-  /** An invitation with more would be a long line to paste. */
+  /** Keeps the invitation short enough to paste. */
   private static final int SEEDS_MOST = 5;
 
   private JoinCommands() {}
 
-  /** A program on the caller's PATH, or null. */
+  /** Returns the path of a program on the caller's PATH, or null. */
   public static Path program(CommandContext run, String name) {
     return Daemons.onPath(name, run.caller().variable("PATH"), null);
   }
 
   /**
-   * Whom another machine can join, as {@code HOST:PORT}: nodes that are up. When all of them listen
-   * on this machine only, the user's own are opened to others first.
+   * Returns the {@code HOST:PORT} addresses of running nodes through which another machine can
+   * join. If all nodes listen on loopback only, the user's local nodes are first restarted on an
+   * external address.
    *
-   * @param host the address by which others reach this machine; null: found by itself
-   * @throws Failure when there are none
+   * @param host the address at which other machines reach this one, or null to detect it
+   * @throws Failure if no suitable node is up
    */
   public static List<String> seeds(CommandContext run, String host) {
     List<String> seeds = new ArrayList<>();
@@ -71,7 +75,7 @@ public final class JoinCommands {
     return seeds.isEmpty() ? opened(run, host) : seeds;
   }
 
-  /** What somebody is told who wants others to join nobody. */
+  /** Returns the error for when there is no running node to join. */
   public static Failure noneIsUp() {
     return Failure.refused(
         "no node is up, so other machines have no cluster to join", "run 'mosixd start' first");
@@ -106,13 +110,13 @@ public final class JoinCommands {
   }
 
   /**
-   * Starts a node that joins others; what {@code moskey join} does in the end. Either it is let in,
-   * or all is as it was.
+   * Starts a node that joins a cluster, as the last step of {@code moskey join}. The changes are
+   * rolled back if the node is not admitted.
    *
-   * @param typed its name, or null for that of the configuration or the machine
-   * @param host address by which the others reach it
-   * @param seeds whom it joins
-   * @param patience seconds until nobody is waited for any more
+   * @param typed the node name, or null for the configured name or the host name
+   * @param host the address at which other nodes reach the node
+   * @param seeds the nodes to contact
+   * @param patience how long to wait for the join
    */
   public static int join(
       CommandContext run, String typed, String host, List<String> seeds, double patience) {
@@ -145,7 +149,7 @@ public final class JoinCommands {
       Daemons daemons = new Daemons(run, nodes);
       RunNote waits = service.any(name);
       if (waits != null) {
-        // It would else be refused when nobody looks any more.
+        // Stop the daemon now, so that it is not rejected later, unnoticed.
         daemons.end(waits);
       }
       DaemonError obstacle = daemons.joinObstacle(name);
@@ -178,7 +182,7 @@ public final class JoinCommands {
             + " and that this machine's firewall allows the port");
   }
 
-  /** Why nobody can be joined; empty when one of them takes a connection. */
+  /** Returns a connection error if no seed accepts a connection, and otherwise empty. */
   private static Optional<String> silence(List<String> seeds) {
     String why = null;
     for (String seed : seeds) {
@@ -201,7 +205,7 @@ public final class JoinCommands {
     }
   }
 
-  /** The user's nodes here that only this machine reaches. */
+  /** Returns the user's running local nodes that listen on loopback only. */
   private static List<RunNote> closed(CommandContext run) {
     return run.keys().running().stream()
         .filter(RunNote::alive)
@@ -210,11 +214,11 @@ public final class JoinCommands {
   }
 
   /**
-   * Has others reach these nodes, each by a daemon that takes the place of the one before: what
-   * runs there runs on. It is remembered for their next start.
+   * Restarts the nodes on an external address, and saves the address for later starts. Running
+   * tasks continue.
    *
    * @param host an address of this machine
-   * @return HOST:PORT of each
+   * @return the new {@code HOST:PORT} of each node
    */
   private static List<String> open(CommandContext run, List<RunNote> closed, String host) {
     LocalNodeSettings nodes = LocalNodeSettings.of(run.caller());
@@ -241,12 +245,13 @@ public final class JoinCommands {
       }
     }
     List<String> addresses = new ArrayList<>();
-    // One after the other: the others hold the cluster.
+    // Restart one node at a time, so that the others keep the cluster alive.
     for (RunNote note : closed) {
       long deadline = System.nanoTime() + (long) (PATIENCE_SECONDS * 1e9);
       String before = daemons.noteOf(note.name());
       daemons.restart(note, host);
-      // At once: it comes back there, also when nobody waits for that any more.
+      // Save the address immediately, because the node restarts on it even if this command is
+      // interrupted.
       LocalNodeSettings.Recorded known = nodes.get(note.name());
       LocalNodeSettings.Recorded opened = known.at(host, true);
       nodes.put(opened);
@@ -267,7 +272,7 @@ public final class JoinCommands {
     return addresses;
   }
 
-  /** The address by which other machines most likely reach this one; empty when it has none. */
+  /** Returns the address at which other machines most likely reach this one, if there is any. */
   private static Optional<String> ownAddress() {
     for (String far : ANYWHERE) {
       try {
@@ -276,7 +281,7 @@ public final class JoinCommands {
           return Optional.of(text(own));
         }
       } catch (IOException | UncheckedIOException noWayOut) {
-        // Then by its interfaces.
+        // Fall back to the addresses of the network interfaces.
       }
     }
     try {
@@ -291,7 +296,7 @@ public final class JoinCommands {
     }
   }
 
-  /** An address as it is typed and shown. */
+  /** Formats an address for display and for command lines. */
   public static String text(InetAddress address) {
     return NodeAddress.hostOf(address.getHostAddress());
   }
@@ -303,9 +308,9 @@ public final class JoinCommands {
   }
 
   /**
-   * The address of this machine from which packets there would go out; none is sent.
+   * Returns the local source address of the route to a destination, without sending a packet.
    *
-   * @throws IOException when there is no way
+   * @throws IOException if there is no route
    */
   public static InetAddress towards(InetSocketAddress other) throws IOException {
     try (DatagramSocket probe = new DatagramSocket()) {

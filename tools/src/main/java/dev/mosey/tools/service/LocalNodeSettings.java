@@ -18,23 +18,24 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What the user's nodes on this machine are started with, kept in the state directory, so that a
- * later start resumes them. One file for each machine: home directories are often shared.
+ * The saved start options of the user's nodes on this machine, kept in the state directory for
+ * later starts. Each machine has its own file, because home directories are often shared.
  */
 public final class LocalNodeSettings {
   private final Path state;
   private final Map<String, Recorded> nodes = new LinkedHashMap<>();
 
   /**
-   * One node.
+   * The start options of one node.
    *
-   * @param name its name
-   * @param host its address
-   * @param hostGiven whether somebody typed that; else it is the configuration's, or the default
-   * @param port between nodes
-   * @param httpPort of the HTTP interface
-   * @param seeds nodes to join
-   * @param more further arguments for mosd
+   * @param name the node name
+   * @param host the node's address
+   * @param hostGiven whether the address was given on the command line, rather than by the
+   *     configuration or the default
+   * @param port the node-to-node port
+   * @param httpPort the port of the HTTP API
+   * @param seeds the nodes to join
+   * @param more additional arguments for mosd
    */
   public record Recorded(
       String name,
@@ -55,32 +56,30 @@ public final class LocalNodeSettings {
       return arguments;
     }
 
-    /** The same with another address of a seed. */
+    /** Returns a copy in which one seed address is replaced. */
     Recorded withSeed(String before, String after) {
       List<String> changed =
           seeds.stream().map(seed -> seed.equals(before) ? after : seed).toList();
       return new Recorded(name, host, hostGiven, port, httpPort, changed, more);
     }
 
-    /** The same with these seeds, unless there are none. */
+    /** Returns a copy with the given seeds. An empty list keeps the current seeds. */
     Recorded joining(List<String> others) {
       return new Recorded(
           name, host, hostGiven, port, httpPort, others.isEmpty() ? seeds : others, more);
     }
 
-    /** The same with another address. */
     Recorded at(String other, boolean given) {
       return new Recorded(name, other, given, port, httpPort, seeds, more);
     }
 
-    /** The same with other ports. */
     Recorded at(int otherPort, int otherHttpPort) {
       return new Recorded(name, host, hostGiven, otherPort, otherHttpPort, seeds, more);
     }
 
     /**
-     * The same after more words for mosd: an option that is among them replaces what was given by
-     * its name before, and {@code --label=} only takes that back.
+     * Returns a copy with the given mosd arguments merged in. An option replaces the saved option
+     * of the same name, and an empty value, as in {@code --label=}, removes it.
      */
     Recorded with(List<String> words) {
       Map<String, List<String>> options = byName(more);
@@ -95,12 +94,12 @@ public final class LocalNodeSettings {
       return new Recorded(name, host, hostGiven, port, httpPort, seeds, now);
     }
 
-    /** Whether {@link #with} these it would be started otherwise. */
+    /** True if merging these arguments with {@link #with} would change the saved options. */
     boolean isChangedBy(List<String> words) {
       return !with(words).equals(with(List.of()));
     }
 
-    /** Options with what follows them; one that is there several times is one. */
+    /** Groups arguments by option name. Repeated options share one entry. */
     private static Map<String, List<String>> byName(List<String> words) {
       Map<String, List<String>> options = new LinkedHashMap<>();
       String option = "";
@@ -114,7 +113,7 @@ public final class LocalNodeSettings {
       return options;
     }
 
-    /** How other nodes reach it. */
+    /** Returns the {@code HOST:PORT} at which other nodes reach this node. */
     String address() {
       return new NodeAddress(NodeAddress.hostOf(host), port).toString();
     }
@@ -124,7 +123,7 @@ public final class LocalNodeSettings {
     this.state = state;
   }
 
-  /** What is recorded; nothing when nothing was started yet. */
+  /** Loads the saved options, which are empty if no node has been started yet. */
   public static LocalNodeSettings of(Caller caller) {
     String set = caller.variable("XDG_STATE_HOME");
     Path base =
@@ -138,14 +137,14 @@ public final class LocalNodeSettings {
     return file(state);
   }
 
-  /** Where this machine's are, in that directory. */
+  /** Returns this machine's file in a state directory. */
   public static Path file(Path state) {
     try {
       byte[] machine = Files.readAllBytes(Path.of("/etc/machine-id"));
       if (machine.length == 0) {
         return state.resolve("nodes.json");
       }
-      // Not the id itself, which is nobody's business.
+      // The machine id is confidential, so the file name uses a digest.
       long digest = UUID.nameUUIDFromBytes(machine).getMostSignificantBits();
       return state.resolve("nodes-%016x.json".formatted(digest));
     } catch (IOException none) {
@@ -160,7 +159,8 @@ public final class LocalNodeSettings {
             new Recorded(
                 node.text("name", ""),
                 node.text("host", "127.0.0.1"),
-                // Records of an earlier version do not say; then another address was typed.
+                // Files from older versions lack this field. In those, any non-default address was
+                // given explicitly.
                 node.has("host_given")
                     ? node.isTrue("host_given")
                     : !"127.0.0.1".equals(node.text("host", "127.0.0.1")),
@@ -168,11 +168,11 @@ public final class LocalNodeSettings {
                 (int) node.number("http_port"),
                 node.texts("seeds"),
                 node.texts("more"));
-        // A backup is for one start: brought back again it would undo all since.
+        // A restore applies to one start only. Repeating it would undo all later changes.
         put(recorded.with(List.of("--restore-from=")));
       }
     } catch (NoSuchFileException none) {
-      // Nothing was started yet.
+      // No node has been started yet.
     } catch (IOException | IllegalArgumentException damaged) {
       throw Failure.refused(
           "cannot read '" + file() + "': " + damaged.getMessage(),
@@ -180,7 +180,7 @@ public final class LocalNodeSettings {
     }
   }
 
-  /** Records these. */
+  /** Saves the options of all nodes atomically. */
   public void write() {
     List<JsonValue> all = new ArrayList<>();
     for (Recorded node : nodes.values()) {
@@ -206,22 +206,22 @@ public final class LocalNodeSettings {
     }
   }
 
-  /** One, or null. */
+  /** Returns a node's options, or null if the node is unknown. */
   public Recorded get(String name) {
     return nodes.get(name);
   }
 
-  /** All, in the order in which they were first started. */
+  /** Returns all nodes in the order in which they were first started. */
   public List<Recorded> all() {
     return List.copyOf(nodes.values());
   }
 
-  /** Adds or replaces one. */
+  /** Adds or replaces a node's options, in memory only. */
   public void put(Recorded node) {
     nodes.put(node.name, node);
   }
 
-  /** Makes it what it was: null, if it was none. */
+  /** Reverts a node to its previous options. Null removes the node. */
   void restore(String name, Recorded before) {
     if (before == null) {
       nodes.remove(name);
@@ -230,20 +230,22 @@ public final class LocalNodeSettings {
     }
   }
 
-  /** Where its daemon writes what it has to say. */
   Path log(String name) {
     return state.resolve(name + ".log");
   }
 
-  /** Who was started last under this name: a note as mosd leaves one, but before it is ready. */
+  /**
+   * Returns the file that identifies the node's last started process. It has the format of mosd's
+   * run file, but is written before the daemon is ready.
+   */
   Path started(String name) {
     return state.resolve(name + ".started");
   }
 
   /**
-   * A seed as it was typed, as {@code HOST:PORT}.
+   * Normalizes a seed to {@code HOST:PORT}.
    *
-   * @throws Failure wrong usage
+   * @throws Failure if the text is malformed
    */
   public static String seed(String typed) {
     try {
@@ -253,12 +255,12 @@ public final class LocalNodeSettings {
     }
   }
 
-  /** Whether a node of this name has kept anything here. */
+  /** True if the node has a data directory in the state directory. */
   boolean hasData(String name) {
     return Files.isDirectory(state.resolve(name));
   }
 
-  /** Deletes what a node keeps. */
+  /** Removes a node's options and deletes its data directory. */
   void forget(String name) {
     nodes.remove(name);
     Path data = state.resolve(name);

@@ -7,7 +7,7 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.CommandContext;
 import java.util.List;
 
-/** {@code mosixd}: the user's own nodes on this machine. */
+/** {@code mosixd}: starts, stops and lists the user's nodes on this machine. */
 public final class Mosixd {
   static final Option LOCAL =
       Option.value(
@@ -39,7 +39,7 @@ public final class Mosixd {
 
   private Mosixd() {}
 
-  /** {@code qmd}: a node that only queues. */
+  /** Returns {@code qmd}, which starts a node that queues jobs but runs none. */
   public static Command<CommandContext> queuer() {
     return role(
         "qmd",
@@ -50,7 +50,7 @@ public final class Mosixd {
             + " to submit jobs.");
   }
 
-  /** {@code remoted}: a node that only hosts guests. */
+  /** Returns {@code remoted}, which starts a node that only runs guests. */
   public static Command<CommandContext> guestHost() {
     return role(
         "remoted",

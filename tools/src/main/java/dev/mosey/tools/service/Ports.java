@@ -7,13 +7,13 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Set;
 
-/** Ports of this machine. */
+/** Finds free TCP ports on this machine. */
 public final class Ports {
   private static final int PORTS_TRIED = 500;
 
   private Ports() {}
 
-  /** Whether this port of this machine's address can be bound. */
+  /** True if the port can be bound on the given local address. */
   static boolean isFree(int port, String host) {
     try (ServerSocket probe = new ServerSocket()) {
       probe.bind(new InetSocketAddress(InetAddress.getByName(host), port));
@@ -24,9 +24,9 @@ public final class Ports {
   }
 
   /**
-   * The first port from this one on that is free and not taken.
+   * Returns the first free, unreserved port, starting at the given one.
    *
-   * @throws Failure when the address is unknown, or not this machine's
+   * @throws Failure if the address cannot be resolved or no port can be bound on it
    */
   public static int free(int from, String host, Set<Integer> taken) {
     try {

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What {@code mosixd restart} does. Nodes go side by side, as many at once as this machine starts
- * well within a lease. Each sees to it first that the next daemon will take its settings, and goes
- * on if it won't. It can't know that of another version: then the first node goes alone, and if it
- * does not come back the others run on as they are.
+ * Implements {@code mosixd restart}. Nodes restart in parallel, but only as many at once as this
+ * machine can start well within a lease. Each daemon first verifies that its successor will accept
+ * the settings, and keeps running otherwise. That check is not possible across versions, so the
+ * first node then restarts alone, and the others are left running if it does not come back.
  */
 final class RestartCommand {
   private static final int AT_ONCE = Runtime.getRuntime().availableProcessors() + 1;
@@ -35,11 +35,11 @@ final class RestartCommand {
   }
 
   /**
-   * A node that was asked to let another daemon take its place.
+   * A node that has been asked to restart.
    *
-   * @param before tells its note from the next daemon's
-   * @param checked whether the next daemon is sure to take its settings
-   * @param deadline by {@link System#nanoTime}
+   * @param before the version of the old daemon's run file
+   * @param checked whether the new daemon is known to accept the settings
+   * @param deadline a {@link System#nanoTime} value
    */
   private record Asked(RunNote note, String before, boolean checked, long deadline) {}
 
@@ -77,7 +77,10 @@ final class RestartCommand {
     return new Asked(ready, before, daemons.restart(ready, null), deadline);
   }
 
-  /** Whoever is told that they are back may ask any of them for any other. */
+  /**
+   * Waits until the restarted nodes see each other, so that any of them can serve requests about
+   * the others once the command returns.
+   */
   private void awaitEachOther(List<RunNote> restarted) {
     long deadline = System.nanoTime() + MEET_NANOS;
     for (RunNote note : restarted) {
@@ -99,7 +102,10 @@ final class RestartCommand {
     return awaitReady(note, asked.deadline());
   }
 
-  /** Awaits the daemon that runs in this one's process, or in a new one if that has ended. */
+  /**
+   * Waits for the daemon in the node's existing process, or starts a new process if that one has
+   * exited.
+   */
   private RunNote awaitReady(RunNote note, long deadline) {
     ProcessHandle process = ProcessHandle.of(note.pid()).orElse(null);
     Daemons.Started started =

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What {@code mosixd} does. */
+/** Implements the {@code start}, {@code status} and {@code stop} subcommands of {@code mosixd}. */
 public final class ServiceCommands {
   private static final List<String> LOCAL_NAMES =
       List.of(
@@ -30,7 +30,7 @@ public final class ServiceCommands {
   private static final int STARTS_MOST = 4;
   static final double PATIENCE_SECONDS = 60;
 
-  /** mosd drains for 60 s and leaves in 10. */
+  /** mosd takes up to 60 s to drain and 10 s to leave the cluster. */
   static final double PATIENCE_TO_STOP_SECONDS = 90;
 
   private final CommandContext run;
@@ -39,7 +39,7 @@ public final class ServiceCommands {
   private final Map<String, LocalNodeSettings.Recorded> begun = new HashMap<>();
   private ConfiguredDefaults preset;
 
-  /** Words for mosd that the tool's own name stands for. */
+  /** Arguments for mosd that the command's name implies, such as the role for {@code qmd}. */
   private final List<String> implied;
 
   ServiceCommands(CommandContext run) {
@@ -114,7 +114,10 @@ public final class ServiceCommands {
     }
   }
 
-  /** What did not come up is no better remembered than before: else no later start would work. */
+  /**
+   * Reverts the saved options of nodes that failed to start, so that bad options do not break later
+   * starts.
+   */
   private void takeBack(Map<String, LocalNodeSettings.Recorded> before) {
     before.forEach(
         (name, recorded) -> {
@@ -132,7 +135,7 @@ public final class ServiceCommands {
         || (known == null ? !words().isEmpty() : known.isChangedBy(words()));
   }
 
-  /** What is given to mosd as it is. */
+  /** Returns the arguments that are passed through to mosd. */
   private List<String> words() {
     List<String> all = run.in().operands();
     List<String> words = new ArrayList<>(all.subList(named().size(), all.size()));
@@ -143,7 +146,10 @@ public final class ServiceCommands {
     return words;
   }
 
-  /** Which nodes are meant; behind the first option each word may be a value. */
+  /**
+   * Returns the node names among the operands. They end at the first option, because later operands
+   * may be option values.
+   */
   private List<String> named() {
     return run.in().operands().stream().takeWhile(word -> !word.startsWith("-")).toList();
   }
@@ -188,7 +194,10 @@ public final class ServiceCommands {
     return recorded.isEmpty() ? List.of(preset().name()) : recorded;
   }
 
-  /** Else no node might be left that keeps jobs, or none that runs them. */
+  /**
+   * Changing the role of all nodes at once could leave no node that queues jobs, or none that runs
+   * them.
+   */
   private void refuseToChangeRoles() {
     List<String> changed =
         nodes.all().stream()
@@ -204,7 +213,7 @@ public final class ServiceCommands {
     }
   }
 
-  /** What is given now replaces what was recorded; what is not given stays. */
+  /** Merges the command line's options into a node's saved options. */
   private void record(String name) {
     LocalNodeSettings.Recorded known = nodes.get(name);
     String host = run.in().text(Mosixd.HOST);
@@ -222,7 +231,10 @@ public final class ServiceCommands {
     nodes.put(fresh(name, address, host != null, seeds, List.of()).with(words()));
   }
 
-  /** Where it is to be: as typed, now or before; else as the configuration has it now. */
+  /**
+   * Determines a node's address and ports. An explicit address, given now or earlier, overrides the
+   * current configuration.
+   */
   private LocalNodeSettings.Recorded placed(LocalNodeSettings.Recorded known, String typed) {
     if (any(known.name()) != null) {
       return known.at(typed == null ? known.host() : typed, known.hostGiven() || typed != null);
@@ -252,7 +264,7 @@ public final class ServiceCommands {
     return new LocalNodeSettings.Recorded(name, host, given, port, httpPort, seeds, more);
   }
 
-  /** Gives it other ports if one of its own can't be bound; whether that was so. */
+  /** Assigns new ports if one of the node's ports cannot be bound. Returns whether it did. */
   private boolean movedFromTakenPorts(String name) {
     LocalNodeSettings.Recorded node = nodes.get(name);
     if (Ports.isFree(node.port(), node.host()) && Ports.isFree(node.httpPort(), node.host())) {
@@ -297,7 +309,7 @@ public final class ServiceCommands {
     return daemons.start(nodes.get(name));
   }
 
-  /** Starts it anew if a node that it was told to join has got another port since. */
+  /** Restarts a daemon if one of its seeds has been given a different port since it was started. */
   private Daemons.Started knowing(Daemons.Started started) {
     LocalNodeSettings.Recorded asBegun = begun.get(started.name());
     if (asBegun == null || asBegun.equals(nodes.get(started.name()))) {
@@ -308,7 +320,9 @@ public final class ServiceCommands {
     return begin(started.name());
   }
 
-  /** Somebody else may have taken a port between our look and the daemon's: then once more. */
+  /**
+   * Retries with new ports if another process took a port between the check and the daemon's bind.
+   */
   RunNote awaitReady(Daemons.Started started, long deadline, int left) {
     try {
       return daemons.awaitReady(started, deadline);
@@ -338,7 +352,7 @@ public final class ServiceCommands {
     }
   }
 
-  /** The running node of this name, ready or not; null when there is none. */
+  /** Returns the running node with this name, whether ready or not, or null. */
   RunNote any(String name) {
     RunNote ready = daemons.running(name);
     return ready != null ? ready : daemons.starting(name);

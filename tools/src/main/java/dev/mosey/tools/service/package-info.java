@@ -1,2 +1,2 @@
-/** mosixd: starts and stops the user's own nodes. */
+/** {@code mosixd}: starts and stops the user's nodes on this machine. */
 package dev.mosey.tools.service;

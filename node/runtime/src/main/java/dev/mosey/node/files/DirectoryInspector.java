@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Compares a directory of this node with the evidence that another node sends, and remembers the
- * verdicts. All methods access the disk, with the rights of the job's user, and may block.
+ * Compares a directory of this node with the evidence that another node sends, and caches the
+ * verdicts. All methods access the disk with the permissions of the job's user, and may block.
  */
 public final class DirectoryInspector {
   private static final Duration VERDICT_LIFETIME = Duration.ofMinutes(10);
@@ -26,13 +26,13 @@ public final class DirectoryInspector {
       Pattern.compile("nfs4?|cifs|smb3|ceph|lustre|gpfs|beegfs|afs|9p|virtiofs|fuse\\..*");
 
   /**
-   * What one node knows about a directory, for another node to compare with its own.
+   * One node's description of a directory, which another node compares with its own directory.
    *
-   * @param user whose rights apply
+   * @param user the user whose permissions apply
    * @param path the directory
-   * @param id its {@link DirectoryId} on the sender
-   * @param marker the name of a marker that exists in it during the comparison, or null
-   * @param stamp takes the place of the marker in a read-only directory; otherwise null
+   * @param id the {@link DirectoryId} on the sender
+   * @param marker the name of a marker that exists in the directory during the comparison, or null
+   * @param stamp replaces the marker in a read-only directory; otherwise null
    */
   public record Evidence(String user, String path, String id, String marker, Stamp stamp) {}
 
@@ -55,10 +55,10 @@ public final class DirectoryInspector {
    *
    * @param verdict {@code UNKNOWN} if the evidence was not sufficient
    * @param id the directory's {@link DirectoryId} on the node that compared, or null
-   * @param ability whether that node can mount the files of others; null if it does not say
+   * @param ability whether that node can mount the files of other nodes; null if not reported
    */
   public record Finding(Verdict verdict, String id, ExportRules.Ability ability) {
-    /** Creates a finding that says nothing about mounting. */
+    /** Creates a finding without mount capability information. */
     public Finding(Verdict verdict, String id) {
       this(verdict, id, null);
     }
@@ -106,7 +106,7 @@ public final class DirectoryInspector {
     return new Finding(verdict, ours);
   }
 
-  /** Remembers a finding about this node under another id of the other node's directory. */
+  /** Caches a finding about this node under an additional id of the remote directory. */
   void remember(String theirs, Finding finding) {
     if (finding.id() != null && finding.verdict() != Verdict.UNKNOWN) {
       verdicts.put(new Pair(theirs, finding.id()), finding.verdict());

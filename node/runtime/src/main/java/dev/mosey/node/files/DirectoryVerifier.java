@@ -87,7 +87,9 @@ public final class DirectoryVerifier {
         () -> CompletableFuture.supplyAsync(() -> check(user, path, id, nodes), blocking));
   }
 
-  /** The same check without the cache; blocks. A marker is created only if a node needs one. */
+  /**
+   * Like {@link #survey}, but uncached and blocking. A marker is created only if a node needs one.
+   */
   public Map<NodeName, Finding> check(String user, String path, String id, List<NodeName> nodes) {
     Map<NodeName, Finding> findings = ask(nodes, new Evidence(user, path, id, null, null));
     List<NodeName> undecided =
@@ -147,7 +149,7 @@ public final class DirectoryVerifier {
             .exceptionally(failure -> UNDETERMINED)
             .join();
     inspector.remember(origin.id(), checked);
-    // While the origin is unreachable, the proof from the time of the submit still counts.
+    // While the origin is unreachable, the verification made at submit time still applies.
     boolean wasProven = known.id() != null && origin.sharedWith().contains(self);
     return checked.verdict() == Verdict.UNKNOWN && wasProven ? Verdict.SAME : checked.verdict();
   }

@@ -4,7 +4,7 @@ import dev.mosey.node.files.daemon.HostMount;
 import dev.mosey.protocol.job.JobSpec;
 import java.util.concurrent.CompletableFuture;
 
-/** Gives a host's tasks the files of their submitters, or says why it cannot. */
+/** Gives a host's tasks access to their submitters' files, or reports why that is impossible. */
 public interface JobFiles {
   /** For a host on which every directory counts as the submitter's. */
   JobFiles LOCAL = spec -> CompletableFuture.completedFuture(new Access(null, null));

@@ -10,7 +10,7 @@ import dev.mosey.protocol.id.ProcessId;
  */
 public record Resumption(ProcessId task, int incarnation, String mark, boolean wasRecorded) {
   /**
-   * The home's answer.
+   * The home's response.
    *
    * @param obstacle why the files could not be rolled back, or null
    */

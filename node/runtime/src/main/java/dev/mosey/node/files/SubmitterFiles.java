@@ -22,7 +22,7 @@ public final class SubmitterFiles implements JobFiles {
   private final Supplier<CompletableFuture<Partners>> partners;
   private final Executor blocking;
 
-  /** Creates the access of one host. */
+  /** Creates the file access service of one host. */
   public SubmitterFiles(
       NodeName self,
       DirectoryVerifier verifier,

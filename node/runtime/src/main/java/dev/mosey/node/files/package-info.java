@@ -1,2 +1,2 @@
-/** Proves that a node sees the same working directory as a job's submitter. */
+/** Verifies that a node sees the same working directory as a job's submitter. */
 package dev.mosey.node.files;

@@ -60,7 +60,7 @@ public final class FileService implements AutoCloseable {
     }
   }
 
-  /** Returns whether this node can mount the files of others; may block briefly. */
+  /** Returns whether this node can mount the files of other nodes; may block briefly. */
   public ExportRules.Ability ability() {
     return probe.ability();
   }
@@ -70,17 +70,17 @@ public final class FileService implements AutoCloseable {
     return planner;
   }
 
-  /** Returns the home's side. */
+  /** Returns the component that serves this node's files to hosts. */
   public HomeExports exports() {
     return exports;
   }
 
-  /** Returns the host's side. */
+  /** Returns the component that mounts the files of other nodes. */
   public HostMounts mounts() {
     return mounts;
   }
 
-  /** Helpers that serve running tasks stay for the next daemon. */
+  /** Helpers that serve running tasks keep running and reconnect to the next daemon. */
   @Override
   public void close() {
     socket.close();

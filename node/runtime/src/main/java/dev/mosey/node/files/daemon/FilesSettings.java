@@ -11,9 +11,9 @@ import java.util.List;
  * @param mount whether this node mounts the files of other nodes
  * @param hidden paths that are not exported unless a job names them
  * @param exportToPartners whether nodes of partner clusters may mount this node's files
- * @param keepMounted how long a mount and its cache stay after the last task
- * @param watchesMax the most directories of one user for which changes are reported
- * @param rollbackBytes the largest undo log of one task
+ * @param keepMounted how long a mount and its cache are kept after the last task
+ * @param watchesMax the maximum number of directories per user that are watched for changes
+ * @param rollbackBytes the maximum size of one task's undo log
  */
 public record FilesSettings(
     boolean mount,

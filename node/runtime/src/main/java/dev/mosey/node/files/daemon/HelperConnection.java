@@ -44,7 +44,7 @@ final class HelperConnection implements AutoCloseable {
     return expected.equals(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
-  /** Reads the next frame, and not a byte more. */
+  /** Reads the next frame without reading ahead. */
   Frame read() throws IOException {
     int length = fill(ByteBuffer.allocate(Frame.HEADER_BYTES)).getInt(0);
     return new Frame(fill(ByteBuffer.allocate(checked(length))).array());
@@ -146,7 +146,7 @@ final class HelperConnection implements AutoCloseable {
     try {
       channel.close();
     } catch (IOException alreadyBroken) {
-      // The connection is given up either way.
+      // The connection is discarded either way.
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** Starts {@code mosd-view} and the helpers' JVMs, as the user whose files they handle. */
 final class HelperPrograms {
-  /** The tests name a build with sanitizers. */
+  /** Tests override the path to use a build with sanitizers. */
   private static final Path VIEW =
       Path.of(
           System.getProperty(

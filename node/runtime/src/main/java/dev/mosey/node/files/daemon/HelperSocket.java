@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class HelperSocket implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HelperSocket.class);
 
-  /** Serves one connection, whose hello has been read up to its kind. */
+  /** Serves one connection. Only the type of its hello message has been read so far. */
   interface Handler {
     void serve(Control hello, Frame fields, HelperConnection connection)
         throws IOException, InterruptedException;

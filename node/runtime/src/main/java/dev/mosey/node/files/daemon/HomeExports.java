@@ -165,8 +165,8 @@ public final class HomeExports implements Home.PlacementListener {
   }
 
   /**
-   * Serves a host's connection until it ends. Its line names the host, the mount, an attempt, the
-   * user, and {@code all} or {@code named}.
+   * Serves a host's connection until it closes. The request line contains the host, the mount, an
+   * attempt, the user, and {@code all} or {@code named}.
    */
   public void serve(String line, InputStream in, OutputStream out, Closeable connection)
       throws IOException, InterruptedException {
@@ -273,7 +273,8 @@ public final class HomeExports implements Home.PlacementListener {
   }
 
   /**
-   * A request can cross the exit of an idle server. Failing it makes the host ask again at once.
+   * A request can race with the exit of an idle server. Failing the request makes the host retry
+   * immediately.
    */
   private void failRequestsOf(String user) {
     IOException ended = new IOException("the home node's file server exited");

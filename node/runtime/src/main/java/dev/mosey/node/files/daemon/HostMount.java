@@ -91,7 +91,7 @@ public final class HostMount {
   /**
    * Registers an attempt until it is released.
    *
-   * @param onLost is told when the attempt must be killed because its files are gone
+   * @param onLost called when the attempt must be killed because its files are no longer available
    */
   public synchronized TaskMount join(AttemptKey attempt, Runnable onLost) {
     TaskMount task = new TaskMount(this, attempt, onLost);
@@ -121,7 +121,7 @@ public final class HostMount {
         .orElse(null);
   }
 
-  /** Returns false if the mount has been given up; otherwise it stays for another while. */
+  /** Resets the idle timer. Returns false if the mount has already failed or expired. */
   synchronized boolean reserve() {
     usedNanos = System.nanoTime();
     return failure == null;

@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds out whether this node can mount the files of others. */
+/** Checks whether this node can mount the files of other nodes. */
 final class MountProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** A fix takes effect after this time, without a restart. */
+  /** A failed probe is repeated after this time, so that a fix takes effect without a restart. */
   private static final long RETRY_NANOS = Duration.ofSeconds(10).toNanos();
 
   private static final Pattern GLIBC = Pattern.compile("glibc (\\d{1,4}\\.\\d{1,4}).*");

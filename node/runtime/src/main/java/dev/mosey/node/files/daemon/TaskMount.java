@@ -53,7 +53,7 @@ public final class TaskMount {
     return key;
   }
 
-  /** Returns the figures of the mount's last report, which is at most a second old. */
+  /** Returns the statistics from the mount's last report, which is at most a second old. */
   public Usage usage() {
     return usage;
   }
@@ -63,7 +63,7 @@ public final class TaskMount {
     return isMostlyWaiting;
   }
 
-  /** Completes when everything that the exited processes have written is at home. Never fails. */
+  /** Completes when all writes of the exited processes have reached the home. Never fails. */
   public CompletableFuture<Result> finish() {
     CompletableFuture<Result> result = new CompletableFuture<>();
     finishing.set(result);
@@ -75,7 +75,7 @@ public final class TaskMount {
     return result;
   }
 
-  /** Forgets the attempt. Its processes get errors for the requests that they still wait for. */
+  /** Unregisters the attempt. Pending file requests of its processes fail. */
   public void release() {
     mount.release(this);
     isLossReported.set(true);

@@ -28,13 +28,13 @@ public final class Poller implements AutoCloseable {
     }
   }
 
-  /** Watches a descriptor for input and, if asked, for room to write. -1 clears the slot. */
+  /** Watches a descriptor for readability and, optionally, writability. -1 clears the slot. */
   public void set(int slot, int descriptor, boolean wantsToWrite) {
     entries.bytes().putInt(slot * ENTRY_BYTES, descriptor);
     entries.bytes().putShort(slot * ENTRY_BYTES + 4, wantsToWrite ? POLLIN | POLLOUT : POLLIN);
   }
 
-  /** Waits until a descriptor is ready or the time is over, and runs the posted work. */
+  /** Waits until a descriptor is ready or the timeout expires, and runs the posted work. */
   public void await(int timeoutMillis) {
     Libc.POLL.call(entries.address(), slots + 1L, timeoutMillis);
     if (isReady(slots)) {

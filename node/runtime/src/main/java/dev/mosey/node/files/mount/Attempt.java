@@ -9,7 +9,7 @@ import dev.mosey.node.files.wire.Outcome;
 
 /** One attempt of a task that uses the mount. */
 final class Attempt {
-  /** Stands for the attempt in requests to the home. */
+  /** Identifies the attempt in requests to the home. */
   final long number;
 
   final AttemptKey key;
@@ -26,7 +26,7 @@ final class Attempt {
   /** Null unless its locks are being handed over. */
   LockHandover.State handover;
 
-  /** Whether the home has been asked to change or lock anything for it. */
+  /** True once a change or lock request has been sent to the home for this attempt. */
   boolean hasChanges;
 
   long lastChangeMillis = Long.MIN_VALUE / 2;

@@ -12,7 +12,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Starts, checkpoints and finishes attempts on the mount, each behind the barrier that it needs.
+ * Starts, checkpoints and finishes attempts on the mount, with the consistency barrier that each
+ * step needs.
  */
 final class AttemptLifecycle {
   private final FuseDevice device;
@@ -47,7 +48,7 @@ final class AttemptLifecycle {
 
   /**
    * Executes a command that {@code mosd-view} or {@code mosd-live} has sent with an ioctl. The
-   * answer is empty on success, and otherwise the reason for the user.
+   * reply is empty on success, and otherwise an error message for the user.
    */
   void command(FuseRequest request, String line) {
     String[] words = line.split(" ", 2);
@@ -76,7 +77,7 @@ final class AttemptLifecycle {
     }
   }
 
-  /** Takes the arguments of a GETLK, SETLK or SETLKW request. */
+  /** Handles a GETLK, SETLK or SETLKW request. */
   void lock(FuseRequest request, ByteBuffer in) {
     if (LockHandover.isIntroduction(request, in)) {
       handover.introduce(request, in);
@@ -157,7 +158,10 @@ final class AttemptLifecycle {
                 errno == 0 ? "" : "the home node cannot write the undo log for the job's files"));
   }
 
-  /** Continues when the attempt's writes are at home, and its files and locks are released. */
+  /**
+   * Runs the callback once the attempt's writes have reached the home and its files and locks are
+   * released.
+   */
   void finish(Attempt attempt, Runnable next) {
     boolean wasAttached = attempt.isAttached;
     if (!wasAttached || !attempt.hasChanges || attempt.isLost()) {
@@ -172,7 +176,7 @@ final class AttemptLifecycle {
         });
   }
 
-  /** Forgets an attempt, and fails the requests that it still waits for. */
+  /** Unregisters an attempt and fails its pending requests. */
   void release(Attempt attempt) {
     attempt.lose("the attempt has ended");
     attempts.remove(attempt);
@@ -183,7 +187,10 @@ final class AttemptLifecycle {
     }
   }
 
-  /** Continues in a new session of the server, with the attempts that cannot have lost anything. */
+  /**
+   * Resumes in a new server session. Attempts that may have lost writes or locks are marked as
+   * lost.
+   */
   void recover(Collection<HomeLink.Call> unanswered, boolean hasRebooted, long lastContactMillis) {
     for (Attempt attempt : attempts.all()) {
       boolean isUncertain =

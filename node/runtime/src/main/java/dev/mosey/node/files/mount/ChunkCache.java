@@ -38,7 +38,7 @@ final class ChunkCache {
   private final Map<Inode, Map<Long, Chunk>> byInode = new HashMap<>();
   private final LinkedHashSet<Chunk> byAge = new LinkedHashSet<>();
 
-  /** Returns null if the chunk is neither here nor requested. */
+  /** Returns null if the chunk is neither cached nor requested. */
   Chunk find(Inode inode, long index) {
     Map<Long, Chunk> chunks = byInode.get(inode);
     return chunks == null ? null : chunks.get(index);

@@ -57,7 +57,7 @@ final class FuseDevice {
       return null;
     }
     if (size == -Errno.ENODEV) {
-      System.exit(0); // Somebody has removed every mount point, and no task uses the files.
+      System.exit(0); // Every mount point has been removed, and no task uses the files.
     }
     if (size < 0) {
       throw new Errno((int) -size);
@@ -78,7 +78,7 @@ final class FuseDevice {
     return name;
   }
 
-  /** The requests that wait for an answer, oldest first, by their unique number. */
+  /** Returns the requests that await a reply, oldest first, keyed by their unique number. */
   Map<Long, FuseRequest> blocked() {
     return blocked;
   }

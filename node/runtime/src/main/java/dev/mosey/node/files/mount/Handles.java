@@ -17,7 +17,7 @@ import java.util.function.IntConsumer;
 
 /** Opens and closes files. The home is involved only as far as the kernel's cache is not enough. */
 final class Handles {
-  /** The home holds a file open for a task that has had it open this long. */
+  /** A file that has been open locally for this long is also opened on the home. */
   private static final long HOLD_AFTER_MILLIS = 20;
 
   private static final long COARSE_TIMESTAMP_NANOS = 2_000_000_000;
@@ -130,7 +130,7 @@ final class Handles {
     device.send(request);
   }
 
-  /** Continues, with an error number or 0, when the home has the file open. */
+  /** Calls back with 0 once the home has the file open, or with an error number. */
   void whenOpen(Handle handle, IntConsumer next) {
     switch (handle.state) {
       case OPEN -> next.accept(0);
@@ -170,7 +170,7 @@ final class Handles {
         });
   }
 
-  /** Has the home hold a file open before it may lose its name, so that it stays readable. */
+  /** Opens a file on the home before it may be unlinked, so that the file stays readable. */
   void hold(Inode inode) {
     for (Handle handle : List.copyOf(inode.openHandles())) {
       if (local.contains(handle)) {

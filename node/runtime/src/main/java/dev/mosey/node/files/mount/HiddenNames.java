@@ -45,7 +45,7 @@ final class HiddenNames {
 
   private Inode create(String path) {
     Inode link = inodes.addSynthetic(Flags.S_IFLNK | 0777, hostPath.apply(path));
-    link.lookups = 1; // It stays in the table when the kernel forgets it.
+    link.lookups = 1; // Keeps the link in the table when the kernel forgets it.
     return link;
   }
 }

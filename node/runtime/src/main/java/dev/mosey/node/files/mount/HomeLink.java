@@ -25,12 +25,12 @@ final class HomeLink {
   private static final long RECONNECT_MILLIS_MAX = 1_000;
   private static final long HEARTBEAT_MILLIS = 5_000;
 
-  /** Takes the home's answer. The frame has no further fields unless {@code errno} is 0. */
+  /** Receives the home's reply. The frame has no further fields unless {@code errno} is 0. */
   interface Reply {
     void accept(int errno, Frame fields);
   }
 
-  /** The rest of the mount. */
+  /** Receives the link's events on behalf of the mount. */
   interface Listener {
     void notice(Notice kind, Frame fields);
 
@@ -106,7 +106,7 @@ final class HomeLink {
     return hiddenPaths;
   }
 
-  /** Starts a request for an attempt, or for null if it only reads. */
+  /** Starts a request. The attempt is null for a request that only reads. */
   Call begin(Op op, Attempt attempt) {
     return begin(op, attempt, 256);
   }
@@ -151,7 +151,7 @@ final class HomeLink {
         });
   }
 
-  /** Queues a request that has no reply. It leaves with the next one, or with the next tick. */
+  /** Queues a request that has no reply. It is sent with the next request or on the next tick. */
   void defer(Call call) {
     deferred.add(call.frame);
   }

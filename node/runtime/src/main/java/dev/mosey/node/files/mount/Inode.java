@@ -15,7 +15,7 @@ final class Inode {
   /** A directory entry that leads to the file. */
   record Link(Inode parent, String name) {}
 
-  /** The kernel's name for the file. Numbers are never reused. */
+  /** The node id by which the kernel refers to the file. Ids are never reused. */
   final long number;
 
   /** The known names; the newest is last. */
@@ -30,7 +30,7 @@ final class Inode {
   /** Set only for the root of an export. */
   String exportPath;
 
-  /** Null for a file, and for a directory that nobody has looked into. */
+  /** Null for a file, and for a directory that has not been listed. */
   Listing listing;
 
   /** Null unless the file is open. */
@@ -92,7 +92,7 @@ final class Inode {
     return String.join("/", names);
   }
 
-  /** Names the file for the home, through a writable handle if it has one. */
+  /** Identifies the file for the home, preferably by a writable handle. */
   Target target() {
     long through = 0;
     for (Handle handle : openHandles()) {

@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The cache of names and attributes. It applies what the home reports, and has the kernel forget
- * whatever that contradicts. A change is "own" if the kernel has made it and so knows about it.
+ * Caches names and attributes. Applies the changes that the home reports and invalidates the
+ * kernel's stale entries. A change is "local" if it was made through this mount, so that the kernel
+ * already knows about it.
  */
 final class InodeTable {
   /** About 100 MiB. */
@@ -22,7 +23,7 @@ final class InodeTable {
   private final Map<Long, Inode> byNumber = new HashMap<>();
   private final Map<FileId, Inode> byId = new HashMap<>();
 
-  /** Directories with cached names, the one that was filled longest ago first. */
+  /** Directories with cached names, oldest first. */
   private final LinkedHashSet<Inode> filled = new LinkedHashSet<>();
 
   private final Consumer<FileId> unwatch;
@@ -78,7 +79,7 @@ final class InodeTable {
     return directory.listing;
   }
 
-  /** Applies attributes that somebody else may have changed. */
+  /** Applies attributes that another machine may have changed. */
   void update(Inode inode, Attributes now) {
     boolean isSame = inode.attributes.isSameVersion(now) && inode.attributes.id().equals(now.id());
     store(inode, now);
@@ -87,7 +88,7 @@ final class InodeTable {
     }
   }
 
-  /** Applies the attributes after an own change that has left the file's data as it was. */
+  /** Applies the attributes after a local change that did not modify the file's data. */
   void updateOwn(Inode inode, Attributes now) {
     Attributes old = inode.attributes;
     store(inode, now);
@@ -109,7 +110,7 @@ final class InodeTable {
     }
   }
 
-  /** Drops everything that is cached of a file's content. */
+  /** Invalidates a file's cached content. */
   void changed(Inode inode) {
     inode.isCacheCurrent = false;
     inode.deliveredBytes = 0;
@@ -120,7 +121,7 @@ final class InodeTable {
     onChange.accept(inode);
   }
 
-  /** Records what a name leads to now, and returns its inode. Null attributes remove the name. */
+  /** Updates a directory entry and returns its inode. Null attributes remove the entry. */
   Inode setEntry(Inode directory, String name, Attributes file, boolean isOwn) {
     Listing listing = listingOf(directory);
     Inode old = listing.entries.get(name);
@@ -136,7 +137,7 @@ final class InodeTable {
     if (old != null) {
       removeEntry(directory, name);
       if (!isOwn) {
-        old.fetchedMillis = 0; // Its number of links has changed.
+        old.fetchedMillis = 0; // The old inode's link count has changed.
         notifier.invalidate(old);
         onChange.accept(old);
       }
@@ -180,7 +181,10 @@ final class InodeTable {
     return inode;
   }
 
-  /** The kernel has dropped some of its references, and with the last one its caches. */
+  /**
+   * Handles FORGET: the kernel has dropped references to an inode. Dropping the last one also drops
+   * the kernel's caches.
+   */
   void forget(long number, long count) {
     Inode inode = byNumber.get(number);
     if (inode == null) {
@@ -211,7 +215,9 @@ final class InodeTable {
     }
   }
 
-  /** Removes cached names from here and from the kernel, although they may still exist. */
+  /**
+   * Evicts names from this cache and from the kernel's, although they may still exist on the home.
+   */
   void dropNames(Inode directory, Predicate<Inode> which) {
     Listing listing = directory.listing;
     boolean isKnownToKernel = directory.lookups > 0;
@@ -235,7 +241,10 @@ final class InodeTable {
     filled.remove(directory);
   }
 
-  /** Directories and open files stay, because a task would see their paths as deleted. */
+  /**
+   * Evicts names when the cache is too large. Directories and open files are kept, because a task
+   * would see their paths as deleted.
+   */
   void prune() {
     if (names <= pruneAt) {
       return;

@@ -42,7 +42,7 @@ final class Listing {
   boolean isWatched;
   long fetchedMillis;
 
-  /** The page that was fetched last, or null. A scan that has begun may go on using it. */
+  /** The most recently fetched page, or null. A scan in progress may keep using it. */
   Page page;
 
   /** Whether a new scan may use the page. */

@@ -43,7 +43,9 @@ final class Listings {
     return isSaturated;
   }
 
-  /** Continues when everything that the home has reported so far has reached the kernel. */
+  /**
+   * Runs the callback once all changes that the home has reported so far have reached the kernel.
+   */
   void barrier(Runnable next) {
     expireUnwatched();
     if (refreshes == 0) {
@@ -129,7 +131,7 @@ final class Listings {
   private void setWatched(Inode directory, boolean isWatched) {
     Listing listing = inodes.listingOf(directory);
     if (listing.isWatched != isWatched) {
-      // The entries were cached under the other rule, or may have changed unnoticed.
+      // The entries were cached with a different lifetime, or may have changed unnoticed.
       boolean wasWatched = listing.isWatched;
       inodes.dropNames(directory, inode -> wasWatched || inode.lookups == 0);
       listing.isWatched = isWatched;
@@ -213,7 +215,7 @@ final class Listings {
     }
   }
 
-  /** Compares everything that is cached of a directory with the home, after events were lost. */
+  /** Revalidates a directory's cached entries against the home after events were lost. */
   void refresh(Inode directory) {
     if (directory.listing == null) {
       return;

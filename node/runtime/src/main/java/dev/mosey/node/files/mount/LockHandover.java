@@ -41,14 +41,19 @@ final class LockHandover {
     this.locks = locks;
   }
 
-  /** Returns whether a GETLK request with these arguments is an owner's introduction. */
+  /**
+   * Returns whether a GETLK request is the special lock test by which an owner identifies itself.
+   */
   static boolean isIntroduction(FuseRequest request, ByteBuffer in) {
     return request.opcode == FuseRequest.GETLK
         && request.attempt.handover != null
         && in.getLong(in.position() + 2 * Long.BYTES) >= FIRST_LABEL;
   }
 
-  /** Reports a conflict if the attempt has any lock on the file. */
+  /**
+   * Parks or adopts the locks of the owner that identifies itself. Reports a conflict if the
+   * attempt has any lock on the file.
+   */
   void introduce(FuseRequest request, ByteBuffer in) {
     Handle handle = handles.get(in.getLong());
     long owner = in.getLong();
@@ -123,7 +128,7 @@ final class LockHandover {
         .orElse("");
   }
 
-  /** Has the home drop its own hold on the locks. The result is "" if all have been adopted. */
+  /** Tells the home to release the parked locks. The result is "" if all have been adopted. */
   void complete(Attempt attempt, Consumer<String> result) {
     int adopted = attempt.handover == null ? 0 : attempt.handover.owners.size();
     attempt.handover = null;

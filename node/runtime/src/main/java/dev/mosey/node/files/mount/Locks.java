@@ -75,7 +75,7 @@ final class Locks {
     this.notifier = notifier;
   }
 
-  /** Takes {@code struct fuse_lk_in} of a GETLK, SETLK or SETLKW request. */
+  /** Handles a GETLK, SETLK or SETLKW request, whose arguments are a {@code struct fuse_lk_in}. */
   void handle(FuseRequest request, ByteBuffer in) {
     Handle handle = handles.get(in.getLong());
     long owner = in.getLong();
@@ -247,7 +247,7 @@ final class Locks {
     return !retries.isEmpty();
   }
 
-  /** Asks again for locks that were taken. The kernel restarts a wait that a signal interrupts. */
+  /** Retries contended locks. The kernel restarts a wait that a signal interrupts. */
   void retry() {
     List<Retry> waiting = retries;
     retries = new ArrayList<>();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
 
-/** Answers the kernel's questions about names and attributes, from the cache where possible. */
+/** Serves the kernel's requests for names and attributes, from the cache where possible. */
 final class Lookups {
   private static final int DIRENT_HEADER_BYTES = 24;
   private static final long STATFS_LIFETIME_MILLIS = 1_000;
@@ -182,7 +182,7 @@ final class Lookups {
     device.send(request);
   }
 
-  /** CRIU asks once for every open file, so the answer is cached briefly. */
+  /** CRIU calls statfs once for every open file, so the result is cached briefly. */
   void statfs(FuseRequest request, Inode inode) {
     long key = inode.attributes.id().inode() >>> DEVICE_BITS_SHIFT;
     Usage known = usageByDevice.get(key);

@@ -54,7 +54,7 @@ public final class Mount {
   }
 
   /**
-   * Is started by {@code mosd-view}. The arguments are the mount's id and the daemon's process id,
+   * Started by {@code mosd-view}. The arguments are the mount's id and the daemon's process id,
    * followed by those that {@code view/create.c} describes.
    */
   public static void main(String[] arguments) throws IOException {
@@ -74,7 +74,10 @@ public final class Mount {
     return (System.nanoTime() - START_NANOS) / 1_000_000 + SECOND_MILLIS;
   }
 
-  /** The pipe delivers a byte when {@code mosd-view} has bound the exports, which needs answers. */
+  /**
+   * The pipe delivers a byte when {@code mosd-view} has bind-mounted the exports. FUSE requests
+   * must be served in the meantime.
+   */
   private void run(int setupPipe) {
     poller.set(DEVICE_SLOT, device.descriptor(), false);
     poller.set(CONTROL_SLOT, setupPipe, false);
@@ -131,7 +134,7 @@ public final class Mount {
     }
   }
 
-  /** Even SIGKILL cannot end a process whose request has been read and not answered. */
+  /** Even SIGKILL cannot terminate a process whose request has been read but not answered. */
   private void freeDyingTasks(long now) {
     for (FuseRequest request : List.copyOf(device.blocked().values())) {
       if (now - request.blockedSinceMillis >= BUSY_TICK_MILLIS && attempts.isDying(request.pid)) {
@@ -190,7 +193,8 @@ public final class Mount {
     } else if (kind == Control.FINISH && attempt != null) {
       dispatcher.lifecycle().finish(attempt, () -> reportFinished(attempt));
     } else if (kind == Control.FINISH) {
-      reportFinished(new Attempt(0, AttemptKey.parse(key))); // It ended before it entered.
+      // The attempt exited before it entered the mount.
+      reportFinished(new Attempt(0, AttemptKey.parse(key)));
     }
   }
 

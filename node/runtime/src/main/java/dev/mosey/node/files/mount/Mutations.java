@@ -10,7 +10,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Has the home change names and attributes, and answers the kernel when that is done. */
+/**
+ * Forwards changes of names and attributes to the home, and replies to the kernel when they are
+ * complete.
+ */
 final class Mutations {
   private static final int FATTR_MODE = 1;
   private static final int FATTR_SIZE = 1 << 3;
@@ -27,7 +30,7 @@ final class Mutations {
   private final Handles handles;
   private final ChunkCache chunks;
 
-  /** The name for which each thread was last told to look again. */
+  /** For each thread, the name whose lookup the kernel was last made to retry. */
   private final Map<Integer, String> retried = new HashMap<>();
 
   Mutations(
@@ -133,7 +136,8 @@ final class Mutations {
           Attributes left = Attributes.read(reply);
           Attributes moved = Attributes.read(reply);
           updateOwn(Attributes.read(reply));
-          // The kernel has moved the entries that it knew. If the home had others, they are news.
+          // The kernel has moved the entries that it had cached. If the home's entries differed,
+          // the rename counts as a remote change.
           boolean isOwn = !request.isAnswered && isCached(from, name, moved);
           inodes.setEntry(to, newName, moved, isOwn);
           inodes.setEntry(from, name, left, isOwn);
@@ -174,9 +178,10 @@ final class Mutations {
   }
 
   /**
-   * The kernel asks to create only what it believes to be missing, and to remove only what it
-   * believes to exist. If another machine was faster, {@code ESTALE} makes it look the name up
-   * again, so that the task's next {@code stat} agrees with the error. It does that only once.
+   * The kernel only creates names that it has cached as missing, and only removes names that it has
+   * cached as present. If another machine won the race, {@code ESTALE} makes the kernel repeat the
+   * lookup, so that the task's next {@code stat} agrees with the error. The kernel retries only
+   * once.
    */
   private void fail(FuseRequest request, String name, int errno) {
     boolean isRace = errno == Errno.EEXIST || errno == Errno.ENOENT;
@@ -192,7 +197,10 @@ final class Mutations {
     device.answer(request, isRace && isFirst ? Errno.ESTALE : errno);
   }
 
-  /** Takes {@code struct fuse_setattr_in}. The only owner that a task can name is itself. */
+  /**
+   * Handles a {@code struct fuse_setattr_in}. The owner is ignored, because a task can only name
+   * its own user.
+   */
   void setAttributes(FuseRequest request, Inode inode, ByteBuffer in) {
     int at = in.position();
     int valid = in.getInt(at);
@@ -202,7 +210,7 @@ final class Mutations {
     fields.put(in.getLong(at + 32));
     fields.put(nanos(valid, FATTR_ATIME, FATTR_ATIME_NOW, in.getInt(at + 56)));
     fields.put(in.getLong(at + 40));
-    // Truncating sets the time by itself, and needs only the right to write.
+    // Truncation updates the time implicitly, and needs only write permission.
     int validTimes = size >= 0 && (valid & FATTR_MTIME_NOW) != 0 ? 0 : valid;
     fields.put(nanos(validTimes, FATTR_MTIME, FATTR_MTIME_NOW, in.getInt(at + 60)));
     changeFile(request, Op.SETATTR, inode, fields, () -> device.answerAttributes(request, inode));

@@ -11,8 +11,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Invalidates the kernel's caches. The kernel takes locks for that which a waiting request may
- * hold, so the thread that answers requests must never do it.
+ * Invalidates the kernel's caches on a separate thread. Invalidation takes kernel locks that a
+ * pending request may hold, so it must never run on the thread that serves requests.
  */
 final class Notifier {
   private static final int INVAL_INODE = 2;
@@ -60,7 +60,7 @@ final class Notifier {
     submit(() -> sendEntry(directory.number, name));
   }
 
-  /** Continues on the main thread when all earlier invalidations have taken effect. */
+  /** Runs the callback on the main thread once all earlier invalidations have taken effect. */
   void then(Runnable next) {
     if (unfinished.get() == 0) {
       next.run();

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads file data from the home, ahead of a task that reads sequentially. */
+/** Reads file data from the home, with read-ahead for sequential reads. */
 final class Reads {
   private static final int CHUNK_BYTES = CachePolicy.CHUNK_BYTES;
 

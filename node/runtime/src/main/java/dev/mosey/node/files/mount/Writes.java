@@ -11,15 +11,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Sends writes to the home. A write is acknowledged to the task at once, and joined with the
- * adjacent ones of the same handle. If the home rejects it, the attempt fails.
+ * Sends writes to the home. A write is acknowledged to the task immediately, and coalesced with
+ * adjacent writes of the same handle. If the home rejects it, the attempt fails.
  */
 final class Writes {
   private static final int WINDOW_BYTES = 8 << 20;
   private static final int FRAME_OVERHEAD_BYTES = 64;
   private static final long APPEND = -1;
 
-  /** Writes that travel in one request. */
+  /** Writes that are sent in one request. */
   private static final class Batch {
     final Handle handle;
     final HomeLink.Call call;
@@ -48,7 +48,7 @@ final class Writes {
     this.chunks = chunks;
   }
 
-  /** Takes the arguments of a WRITE request, from {@code offset} on. */
+  /** Handles a WRITE request. The buffer is positioned at the {@code offset} argument. */
   void write(FuseRequest request, Handle handle, ByteBuffer in) {
     long offset = in.getLong();
     int length = in.getInt();
@@ -152,7 +152,7 @@ final class Writes {
     }
   }
 
-  /** Continues when the home has answered every write to the file so far. */
+  /** Runs the callback once the home has acknowledged every write to the file so far. */
   void afterWrites(Inode inode, Runnable next) {
     if (inode.lastWrite == null) {
       next.run();

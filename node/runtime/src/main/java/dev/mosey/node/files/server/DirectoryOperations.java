@@ -103,7 +103,7 @@ final class DirectoryOperations {
           };
       Attributes.write(Attributes.write(reply, tree.describe(directory)), file);
     } catch (Errno failed) {
-      // The mount may have asked because its cache was behind.
+      // The request may have been based on a stale cache.
       feed.report(target, Map.of(name, false));
       throw failed;
     }

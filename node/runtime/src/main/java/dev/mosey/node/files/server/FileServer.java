@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The main thread of a file server. It obeys the daemon and passes on inotify events. */
+/** The main thread of a file server. Executes the daemon's commands and forwards inotify events. */
 public final class FileServer {
   private static final int CONTROL_SLOT = 0;
   private static final int WATCHES_SLOT = 1;
@@ -53,7 +53,10 @@ public final class FileServer {
     this.watches = new Watches(watchesMax);
   }
 
-  /** Takes the user's name, the most inotify watches, and the most bytes of one undo log. */
+  /**
+   * The arguments are the user's name, the maximum number of inotify watches, and the maximum size
+   * of one undo log in bytes.
+   */
   public static void main(String[] arguments) {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, bug) -> {

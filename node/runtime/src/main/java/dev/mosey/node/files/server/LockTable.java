@@ -17,12 +17,12 @@ import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
- * The locks of one session. Each owner gets a file description of its own, so the home's kernel
+ * The locks of one session. Each owner gets its own open file description, so the home's kernel
  * arbitrates between the owners on all hosts and the programs on the home.
  *
  * <p>SQLite's WAL mode relies on a shared mapping of a {@code -shm} file, which is not coherent
- * between machines. A session therefore locks all of such a file against everybody else, and its
- * owners take their locks on a private stand-in.
+ * between machines. A session therefore locks the whole of such a file exclusively, and its owners
+ * take their locks on a private stand-in.
  */
 final class LockTable {
   private static final int F_OFD_GETLK = 36;
@@ -104,7 +104,7 @@ final class LockTable {
     return holder.descriptor();
   }
 
-  /** Makes a descriptor that already holds locks an owner's. */
+  /** Assigns a descriptor that already holds locks to an owner. */
   void adopt(
       OpenFiles.Handle handle, long attempt, long owner, LockKind kind, Descriptor descriptor) {
     Owner key = new Owner(handle.id(), kind, owner);

@@ -99,7 +99,7 @@ final class MountSession {
     socket.receive(this::received);
     long now = FileServer.now();
     connectedMillis = now;
-    // A host without tasks is told nothing until its next task starts.
+    // A host without tasks receives no notices until its next task starts.
     if (isGreeted && hasAttempts() && feed.hasPending()) {
       feed.report();
     }

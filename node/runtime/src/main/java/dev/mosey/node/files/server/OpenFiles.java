@@ -29,7 +29,7 @@ final class OpenFiles {
     this.tree = tree;
   }
 
-  /** Fails before a file is opened or created that could not be kept. */
+  /** Throws if the handle table is full. Call this before opening or creating a file. */
   void checkCapacity() {
     if (handles.size() >= HANDLES_MAX) {
       throw new Errno(Errno.EMFILE);

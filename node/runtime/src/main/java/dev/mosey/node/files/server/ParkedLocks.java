@@ -15,12 +15,12 @@ import java.util.function.Predicate;
  * holder's descriptor, so it lasts when the old attempt's own is closed. Thread-safe.
  */
 final class ParkedLocks {
-  /** A task that is placed nowhere for this long gives up its locks, and restarts. */
+  /** A task that has no host for this long loses its locks, and restarts. */
   private static final long UNPLACED_MILLIS = 60_000;
 
   private static final int F_DUPFD = 0;
 
-  /** The ranges are the old mount's description, for the new one. */
+  /** The ranges are opaque here: the old mount encodes them for the new mount. */
   private record Lock(Descriptor descriptor, byte[] ranges) {}
 
   private static final class Task {

@@ -202,7 +202,7 @@ final class RequestHandler {
     files.releaseAll(number -> number == attempt);
   }
 
-  /** The new holder of a lock must see everything that the last one did. */
+  /** The new holder of a lock must see all changes of the previous holder. */
   private void lock(long attempt, OpenFiles.Handle handle, LockTable.Request request, Frame reply) {
     locks.set(handle, attempt, request);
     if (request.type() != Flags.F_UNLCK) {

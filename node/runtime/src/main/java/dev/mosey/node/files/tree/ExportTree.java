@@ -62,7 +62,7 @@ public final class ExportTree {
     return name.name(text);
   }
 
-  /** The same for the second name of a system call. */
+  /** Like {@link #name(String)}, for the second path argument of a system call. */
   public long otherName(String text) {
     return otherName.name(text);
   }
@@ -195,7 +195,9 @@ public final class ExportTree {
     return seconds * 1_000_000_000 + result.bytes().getInt(offset + 8);
   }
 
-  /** Groups and ACLs decide about other people's files, and only the kernel here knows them. */
+  /**
+   * Access to other users' files depends on groups and ACLs, which only the home's kernel knows.
+   */
   private int access(int directory, String entry) {
     long path = name(entry.isEmpty() ? procPath(directory) : entry);
     int granted = 0;

@@ -35,7 +35,7 @@ final class Rollback {
     this.tree = tree;
   }
 
-  /** Takes the records in the order in which they were written. */
+  /** Adds a record to the check. Records must be added in the order in which they were written. */
   void consider(UndoRecord record) {
     switch (record.kind()) {
       case STATE -> {
@@ -51,7 +51,7 @@ final class Rollback {
     }
   }
 
-  /** Returns why the records that were considered must not be undone, or null. */
+  /** Returns why the added records must not be undone, or null. */
   String obstacle() {
     if (obstacle != null) {
       return obstacle;
@@ -122,7 +122,7 @@ final class Rollback {
         arguments.bytes().putLong(0, 0).putLong(8, Flags.UTIME_OMIT);
         arguments.bytes().putLong(16, Math.floorDiv(record.nanos(), 1_000_000_000));
         arguments.bytes().putLong(24, Math.floorMod(record.nanos(), 1_000_000_000));
-        // Only the owner may set a time. For anybody else the file just looks modified.
+        // Only the owner may set a timestamp. For any other user the file just looks modified.
         Libc.UTIMENSAT.attempt(Flags.AT_FDCWD, tree.name(record.path()), arguments.address(), 0);
       }
     }

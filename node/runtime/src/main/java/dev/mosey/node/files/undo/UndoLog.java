@@ -78,7 +78,8 @@ public final class UndoLog {
   }
 
   /**
-   * Restores the files to their state at a checkpoint. Returns null, or why it has not done so.
+   * Restores the files to their state at a checkpoint. Returns null on success, and otherwise the
+   * reason.
    *
    * @param wasRecorded whether the checkpoint was taken on a mount, so that it must be in the log
    */
@@ -127,7 +128,10 @@ public final class UndoLog {
     return null;
   }
 
-  /** Returns whether a file is as the task has left it. The first answer for a file is yes. */
+  /**
+   * Returns whether a file is unchanged since the task's last change. True if the task has not
+   * changed the file yet.
+   */
   boolean isAsLeft(Attributes file) {
     Attributes left = versions.get(file.id());
     return left == null || file.isDirectory() || left.isSameVersion(file);
@@ -173,7 +177,7 @@ public final class UndoLog {
     }
   }
 
-  /** Makes room by giving up older checkpoints. If that is not enough, recording stops. */
+  /** Frees space by dropping older checkpoints. If that is not enough, recording stops. */
   boolean reserve(long more) {
     try {
       while (bytes + more > bytesMax && segments.size() > 1) {
@@ -188,7 +192,7 @@ public final class UndoLog {
     return isRecording();
   }
 
-  /** A log that cannot be written is given up. That never fails the task's own change. */
+  /** A log that cannot be written is discarded. That never fails the task's own change. */
   void append(UndoRecord record) {
     try {
       if (reserve(record.data().remaining())) {
@@ -212,7 +216,7 @@ public final class UndoLog {
     }
   }
 
-  /** Returns the position to which {@link #retract} returns. */
+  /** Returns the current end of the log, for a later {@link #retract}. */
   long position() {
     try {
       return isRecording() ? segments.getLast().size() : 0;

@@ -15,7 +15,7 @@ public final class UndoLogs {
   private final long bytesMax;
   private final Map<String, UndoLog> byTask = new ConcurrentHashMap<>();
 
-  /** Creates the registry. Each task's log may have the given size. */
+  /** Creates the registry, with the given size limit for each task's log. */
   public UndoLogs(Path root, long bytesMax) {
     this.root = root;
     this.bytesMax = bytesMax;
@@ -26,7 +26,7 @@ public final class UndoLogs {
     return byTask.computeIfAbsent(task, unused -> new UndoLog(root.resolve(task), bytesMax));
   }
 
-  /** Closes the logs of tasks that run nowhere. They are read again when a task resumes. */
+  /** Closes the logs of tasks that have no host. They are reopened when a task resumes. */
   public void retain(Predicate<String> isPlaced) {
     for (String task : List.copyOf(byTask.keySet())) {
       byTask.computeIfPresent(

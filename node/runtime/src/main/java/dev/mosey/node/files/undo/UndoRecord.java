@@ -6,10 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One entry of an undo log. Every step can be applied twice, so a rollback survives a crash.
+ * One entry of an undo log. Every step is idempotent, so a rollback survives a crash.
  *
- * @param number an offset, a size or a mode, as the kind says
- * @param text a second path or a link target, as the kind says
+ * @param number an offset, a size or a mode, depending on the kind
+ * @param text a second path or a link target, depending on the kind
  * @param data for {@code DATA}, the bytes to restore; for {@code STATE}, the attributes
  */
 record UndoRecord(Kind kind, String path, long number, long nanos, String text, ByteBuffer data) {
@@ -41,7 +41,7 @@ record UndoRecord(Kind kind, String path, long number, long nanos, String text, 
     return new UndoRecord(kind, path, number, 0, text, ByteBuffer.allocate(0));
   }
 
-  /** Null attributes say that the path does not exist. */
+  /** Null attributes mean that the path does not exist. */
   static UndoRecord state(String path, Attributes file) {
     return new UndoRecord(
         Kind.STATE, path, 0, 0, "", Attributes.write(new Frame(), file).written());

@@ -55,9 +55,7 @@ public final class UndoRecorder {
     return log != null && log.isRecording();
   }
 
-  /**
-   * Precedes a change of a file's size, time or mode, or of the bytes from one offset to another.
-   */
+  /** Called before a change of a file's size, time or mode, or of the given byte range. */
   public void beforeChange(Descriptor file, long from, long to) {
     if (!isRecording()) {
       return;
@@ -65,7 +63,7 @@ public final class UndoRecorder {
     Attributes before = tree.describe(file);
     String path = tree.pathOf(file);
     if (before.links() == 0) {
-      return; // Its content was recorded when it lost its name.
+      return; // The content was recorded when the file was unlinked.
     }
     if (!isNameOf(path, before)) {
       log.block("the job changed " + FileNames.shown(path) + ", which has other hard links");
@@ -78,7 +76,7 @@ public final class UndoRecorder {
     touch(path, before);
   }
 
-  /** Precedes the creation of a name. */
+  /** Called before a directory entry is created. */
   public void beforeCreation(String path, boolean isDirectory) {
     if (isRecording()) {
       log.append(UndoRecord.of(UndoRecord.Kind.REMOVE, path, isDirectory ? Flags.S_IFDIR : 0, ""));
@@ -86,7 +84,7 @@ public final class UndoRecorder {
     }
   }
 
-  /** Precedes a new hard link to a file. */
+  /** Called before a hard link to a file is created. */
   public void beforeLink(Descriptor file, String path) {
     if (!isRecording()) {
       return;
@@ -126,7 +124,7 @@ public final class UndoRecorder {
     touch(path, before);
   }
 
-  /** Precedes the removal of a name, also by a rename over it. */
+  /** Called before a directory entry is removed, or replaced by a rename. */
   public void beforeRemoval(Descriptor file, String path) {
     if (!isRecording()) {
       return;
@@ -141,7 +139,7 @@ public final class UndoRecorder {
     touch(path, before);
   }
 
-  /** Precedes a rename. */
+  /** Called before a rename. */
   public void beforeRename(String from, String to, boolean isExchange) {
     Attributes before = isRecording() ? tree.find(Flags.AT_FDCWD, from) : null;
     if (before == null) {

@@ -12,24 +12,24 @@ public enum Control {
   SERVER_HELLO,
   /** From a file server: the ticket of a {@link #CONNECT}. */
   SERVER_DATA,
-  /** To a mount: an attempt key. Answered by {@link #FINISHED} when its writes are at home. */
+  /**
+   * To a mount: an attempt key. Answered by {@link #FINISHED} when the attempt's writes have
+   * reached the home.
+   */
   FINISH,
   /** From a mount: attempt key, {@link Outcome}, reason, and a hidden path that it looked up. */
   FINISHED,
   /** To a mount: an attempt key. Fails the attempt's requests and forgets it. */
   RELEASE,
   /**
-   * From a mount: lacks watches, then (attempt key, is lost, bytes, ms waited in all, ms blocked
-   * now)…
+   * From a mount: whether the home has run out of watches, then for each attempt: key, is lost,
+   * bytes, total wait in ms, current wait in ms.
    */
   STATUS,
-  /**
-   * To a server: (task, incarnation, host, exports key, image)…, in place of all earlier grants.
-   */
+  /** To a server: (task, attempt, host, exports key, image)…, in place of all earlier grants. */
   GRANTS,
   /**
-   * To a server: task, incarnation, host, exports key, image or "". An empty host revokes the
-   * grant.
+   * To a server: task, attempt, host, exports key, image or "". An empty host revokes the grant.
    */
   GRANT,
   /** To a server: ticket, mount id, host, exports key, directories and hidden paths. */

@@ -23,7 +23,7 @@ public final class Frame {
     this(INITIAL_BYTES);
   }
 
-  /** Starts an empty frame with room for the given number of bytes. */
+  /** Starts an empty frame with the given initial capacity in bytes. */
   public Frame(int capacity) {
     bytes = ByteBuffer.allocate(capacity);
   }

@@ -21,7 +21,7 @@ public final class FrameSocket implements AutoCloseable {
   private static final int SMALL_BYTES = 16 << 10;
   private static final int STAGING_BYTES = 512 << 10;
 
-  /** Takes the frames that have arrived. */
+  /** Receives incoming frames. */
   public interface Receiver {
     /** The frame is empty if the peer sent only an acknowledgement. */
     void received(Frame frame, long acknowledged);

@@ -37,7 +37,8 @@ public enum Op {
   /** Handle, owner, kind, label, ranges → nothing. Keeps a lock for the task's next host. */
   PARK_LOCK(true),
   /**
-   * Handle, owner, kind, label → the ranges of the parked lock, which the owner now has; if any.
+   * Handle, owner, kind, label → the ranges of the parked lock, if there is one. The owner then
+   * holds that lock.
    */
   ADOPT_LOCK(true),
   /** Nothing → how many locks were parked. They now last only as long as their owners. */

@@ -28,7 +28,7 @@ public final class ReliableStream {
     return received;
   }
 
-  /** Continues on a new connection, after the given number of frames that the peer has. */
+  /** Resumes on a new connection, after the number of frames that the peer has received. */
   public void resume(Connection next, long peerReceived) {
     discardThrough(peerReceived);
     connection = next;

@@ -21,11 +21,11 @@ import java.util.SplittableRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** What holds for every decision, over random situations. */
+/** Checks the invariants of balancing decisions on random inputs. */
 class BalanceDecisionPropertyTest {
   private static final List<MoveMode> MODES = List.of(MoveMode.values());
 
-  /** More than what a small image costs of a memory that is half empty. */
+  /** Upper bound on the memory price of a small image on a node with half of its memory free. */
   private static final double MEMORY = 0.02;
 
   private static BalancePolicy policy(boolean threshold) {
@@ -34,7 +34,7 @@ class BalanceDecisionPropertyTest {
         : new OpportunityCostPolicy(Tunes.DEFAULTS);
   }
 
-  /** Of all that computes on a node: seconds there for each second of work, summed up. */
+  /** Returns the sum of the slowdowns (elapsed seconds per second of work) of a node's tasks. */
   private static double slownesses(NodeState node) {
     return node.load() * node.cores() * node.speed() * Loads.slowness(node.load(), node.speed());
   }
@@ -89,7 +89,7 @@ class BalanceDecisionPropertyTest {
           .isGreaterThanOrEqualTo(tunes.number(Tune.DIFFERENTIAL) * target.unit() - 1e-6);
       if (!threshold) {
         assertThat(slownesses(target.withArrival(Resources.NONE)) - slownesses(target))
-            .as("all together gain: %s", departure)
+            .as("total slowdown decreases: %s", departure)
             .isLessThan(slownesses(self) - slownesses(self.withDeparture(Resources.NONE)) + MEMORY);
       }
       double speedUp =
@@ -100,7 +100,7 @@ class BalanceDecisionPropertyTest {
       assertThat(gain + (threshold ? 0 : MEMORY * candidate.remainingSeconds()))
           .as("gain: %s", departure)
           .isGreaterThanOrEqualTo(least);
-      assertThat(departure.gainSeconds()).as("as told: %s", departure).isGreaterThan(least);
+      assertThat(departure.gainSeconds()).as("reported gain: %s", departure).isGreaterThan(least);
       assertThat(candidate.residentMillis()).isGreaterThanOrEqualTo(5_000);
       assertThat(target.ageMillis()).isLessThanOrEqualTo(5_000);
       assertThat(candidate.move().moves()).isTrue();
@@ -109,7 +109,9 @@ class BalanceDecisionPropertyTest {
     }
   }
 
-  /** The way back is closed at once, whatever the speeds and cores. */
+  /**
+   * The reverse migration is never chosen right after a migration, for any speeds and core counts.
+   */
   @Property(seed = "1", tries = 2_000)
   void noMoveIsUndoneByTheSameRule(@ForAll long seed, @ForAll boolean threshold) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -127,7 +129,7 @@ class BalanceDecisionPropertyTest {
               List.of(situation.self().withDeparture(Resources.NONE)),
               BalanceSamples.process(1, 100_000));
       assertThat(policy(threshold).decide(back, random).departures())
-          .as("back from %s", departure)
+          .as("reversal of %s", departure)
           .isEmpty();
     }
   }

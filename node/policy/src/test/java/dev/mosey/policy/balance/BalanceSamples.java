@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Builders of what a decision looks at. */
+/** Factory methods for the inputs of balancing decisions. */
 final class BalanceSamples {
   static final NodeName ALPHA = NodeName.of("alpha");
   static final NodeName BETA = NodeName.of("beta");
@@ -69,7 +69,9 @@ final class BalanceSamples {
         node.knownMillis());
   }
 
-  /** The same, where something stands still for memory for so many percent of the time. */
+  /**
+   * Returns a copy of the node on which tasks stall on memory for the given percentage of the time.
+   */
   static NodeState pressed(NodeState node, double percent) {
     return new NodeState(
         node.host(),
@@ -110,7 +112,7 @@ final class BalanceSamples {
         List.of());
   }
 
-  /** The same, which has begun where it is. */
+  /** Returns a copy of the candidate that is still on the host where it first started. */
   static Candidate begun(Candidate candidate) {
     return changed(candidate, draft -> draft.first = true);
   }
@@ -138,17 +140,17 @@ final class BalanceSamples {
         });
   }
 
-  /** The same, which has kept so many cores busy. */
+  /** Returns a copy of the candidate with the given CPU usage. */
   static Candidate busy(Candidate candidate, double cores) {
     return changed(candidate, draft -> draft.busyCores = cores);
   }
 
-  /** The same, of whose image so much changes. */
+  /** Returns a copy of the candidate with the given number of dirty bytes in its image. */
   static Candidate dirty(Candidate candidate, long bytes) {
     return changed(candidate, draft -> draft.dirtyBytes = bytes);
   }
 
-  /** The same, which goes on only on such machines. */
+  /** Returns a copy of the candidate that can be restored only on compatible machines. */
   static Candidate needing(Candidate candidate, MachineCompatibility kind) {
     return changed(candidate, draft -> draft.needs = kind);
   }
@@ -174,7 +176,7 @@ final class BalanceSamples {
         draft.needs);
   }
 
-  /** What tests change of a candidate. */
+  /** A mutable copy of the candidate fields that tests override. */
   private static final class Draft {
     private Resources request;
     private boolean first;

@@ -23,8 +23,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Virtual nodes that run the classes of the live ones under a virtual clock: sample and decide each
- * second, gossip each half second, moves take a while and reserve room at the target at once.
+ * Runs the production balancer on simulated nodes with a virtual clock. Nodes sample their load and
+ * decide every second, and gossip twice a second. A migration takes time, but reserves capacity on
+ * the target immediately.
  */
 final class BalanceWorld {
   static final NodeName HOME = NodeName.of("alpha");
@@ -42,11 +43,10 @@ final class BalanceWorld {
     this.random = new SplittableRandom(seed);
   }
 
-  /** One move that was begun. */
+  /** A migration that has been started. */
   record Move(
       ProcessId id, NodeName from, NodeName to, long at, long residentMillis, boolean first) {}
 
-  /** One process. */
   static final class Proc {
     final ProcessId id;
     long arrivedAt;
@@ -60,7 +60,6 @@ final class BalanceWorld {
     }
   }
 
-  /** One node. */
   static final class Node {
     final NodeName name;
     final int cores;
@@ -222,7 +221,7 @@ final class BalanceWorld {
         List.of());
   }
 
-  /** Whether some process should still move somewhere by the rule in force. */
+  /** Returns true if the current policy should still migrate at least one task. */
   boolean uneven() {
     double differential = tunes.number(Tune.DIFFERENTIAL);
     for (Node from : nodes.values()) {
@@ -244,7 +243,10 @@ final class BalanceWorld {
     return false;
   }
 
-  /** Whether all slownesses together would become less, as the opportunity cost wants. */
+  /**
+   * Returns true if a migration would lower the total slowdown, as the opportunity-cost policy
+   * requires.
+   */
   private static boolean lowersSum(Node from, Node to) {
     double less = sum(from, from.staying()) - sum(from, from.staying() - 1);
     double more = sum(to, to.staying() + 1) - sum(to, to.staying());

@@ -16,9 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What many rounds over many nodes lead to; the classes are those of the live node. */
+/** Checks that the production balancer converges over many rounds and nodes. */
 class ConvergenceTest {
-  /** From any imbalance the loads are within the differential after so many rounds. */
+  /**
+   * The number of rounds after which the loads must be within the differential, from any imbalance.
+   */
   private static final int ROUNDS = 60;
 
   @ParameterizedTest(name = "seed {0}")
@@ -35,10 +37,10 @@ class ConvergenceTest {
     assertThat(world.counts()).isEqualTo(Map.of("alpha", 8L, "beta", 8L, "gamma", 8L));
     assertThat(world.movesByProcess().values()).containsOnly(1L);
     world.run(300);
-    assertThat(world.moves).as("then everything stays").hasSize(16);
+    assertThat(world.moves).as("no further migrations").hasSize(16);
   }
 
-  /** The same when one is heard of a round after the other. */
+  /** The second new node joins one round after the first. */
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 5, 8, 13, 21, 34, 101})
   void theFirstOfTwoThatJoinDoesNotGetWhatIsForBoth(long seed) {
@@ -53,7 +55,6 @@ class ConvergenceTest {
     assertThat(world.movesByProcess().values()).containsOnly(1L);
   }
 
-  /** The same when nothing has run for long and a core is shared by all. */
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 5, 8, 13, 21, 34, 101})
   void spreadsWhatHasJustStartedOnNodesOfOneCore(long seed) {
@@ -81,10 +82,10 @@ class ConvergenceTest {
     assertThat(world.uneven()).as("%s %s", world.counts(), world.moves).isFalse();
     int sofar = world.moves.size();
     world.run(120);
-    // What runs on for long may still gain a little; nobody goes to and fro.
+    // Long-running tasks may still migrate for a small gain, but no task oscillates.
     List<Move> later = world.moves.subList(sofar, world.moves.size());
     assertThat(later).as("%s", world.moves).hasSizeLessThanOrEqualTo(procs.size());
-    assertThat(later).as("none twice").extracting(Move::id).doesNotHaveDuplicates();
+    assertThat(later).as("no task migrates twice").extracting(Move::id).doesNotHaveDuplicates();
     checkEachMove(world, procs);
   }
 
@@ -104,7 +105,7 @@ class ConvergenceTest {
     checkEachMove(world, procs);
   }
 
-  /** Ten busy nodes see one free one: it must not be overrun. */
+  /** Ten busy nodes see the same idle node and must not overload it. */
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 5, 8, 13, 21, 34, 101})
   void aFreeNodeIsNotOverrunByMany(long seed) {
@@ -119,11 +120,11 @@ class ConvergenceTest {
       world.run(1);
       most = Math.max(most, free.procs.size() + free.arriving);
     }
-    assertThat(most).as("fair would be 11").isBetween(9, 14);
-    assertThat(world.moves).as("hardly one twice").hasSizeBetween(9, 16);
+    assertThat(most).as("an even share is 11").isBetween(9, 14);
+    assertThat(world.moves).as("few tasks migrate twice").hasSizeBetween(9, 16);
   }
 
-  /** Other people's work comes and goes with every sample; it must not shake the processes. */
+  /** The foreign load changes with every sample, which must not cause thrashing. */
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 5, 8})
   void noiseMovesNextToNothing(long seed) {
@@ -155,16 +156,19 @@ class ConvergenceTest {
         -14070);
   }
 
-  /** Every move keeps residency, nobody wanders, and hardly more moves than there must be. */
+  /**
+   * Asserts that every migration respects the residency, that no task migrates more than three
+   * times, and that the number of migrations is close to the minimum.
+   */
   private static void checkEachMove(BalanceWorld world, List<Integer> procs) {
     long residency = world.tunes.millis(Tune.RESIDENCY);
     for (Move move : world.moves) {
       assertThat(move.first() || move.residentMillis() >= residency).as("%s", move).isTrue();
     }
     assertThat(world.movesByProcess().values()).allMatch(times -> times <= 3);
-    // Two may fill the same core at once; what corrects it may go where it came from, but once.
+    // Two sources may fill the same core concurrently, so an occasional reversal is allowed.
     assertThat(world.moves.stream().filter(move -> isUndone(world, move)).toList())
-        .as("and back within the minute, of %s", world.moves)
+        .as("migrations reversed within a minute, among %s", world.moves)
         .hasSizeLessThanOrEqualTo(1 + world.moves.size() / 50);
     double capacity = world.nodes.values().stream().mapToDouble(n -> n.cores * n.speed).sum();
     double level = procs.stream().mapToInt(Integer::intValue).sum() / capacity;

@@ -48,7 +48,7 @@ class FreezePolicyTest {
     assertThat(step.by()).isEqualTo(FrozenBy.LOAD);
     assertThat(FreezePolicy.CALM.round(RULES, load(2), guests, 0).freeze()).isNull();
     Step soon = step.next().round(RULES, load(9), guests, 4_999);
-    assertThat(soon.freeze()).as("the load has not shown it yet").isNull();
+    assertThat(soon.freeze()).as("the load does not reflect the freeze yet").isNull();
     assertThat(soon.next().round(RULES, load(9), guests, 5_000).freeze()).isNotNull();
   }
 
@@ -69,7 +69,7 @@ class FreezePolicyTest {
     assertThat(first.freeze()).isNull();
     Step relieved = first.next().round(RULES, load(0.5), guests, 5_000);
     assertThat(relieved.next().round(RULES, tight, guests, 10_000).freeze())
-        .as("the time counts anew")
+        .as("the timer restarts")
         .isNull();
     Step frozen = first.next().round(RULES, tight, guests, 10_000);
     assertThat(frozen.freeze()).isEqualTo(id(2));
@@ -77,7 +77,7 @@ class FreezePolicyTest {
     assertThat(frozen.next().room(RULES, tight)).isZero();
     State between = new State(0.5, 0.5, false, false);
     Step still = frozen.next().round(RULES, between, guests, 20_000);
-    assertThat(still.next().room(RULES, between)).as("not plentiful yet").isZero();
+    assertThat(still.next().room(RULES, between)).as("memory has not recovered yet").isZero();
     Step plenty = still.next().round(RULES, load(0.5), guests, 21_000);
     assertThat(plenty.next().room(RULES, load(0.5))).isEqualTo(3);
   }
@@ -100,7 +100,10 @@ class FreezePolicyTest {
     assertThat(step.freeze()).isNull();
   }
 
-  /** A host with so much foreign load, which takes back what it froze as soon as it has room. */
+  /**
+   * Simulates a host with a constant foreign load that thaws tasks as soon as capacity is
+   * available.
+   */
   @Property(seed = "1", tries = 200)
   void underASteadyLoadNothingIsFrozenTwice(
       @ForAll @DoubleRange(min = 0, max = 4) double foreign,

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What is measured on the way to a node, what it does to prices, and when it is measured again. */
+/** Tests link measurements, their effect on migration costs, and their refresh schedule. */
 class LinkMeasurementTest {
   private static final NodeName BETA = NodeName.of("beta");
   private static final NodeName GAMMA = NodeName.of("gamma");
   private static final long MEGABYTE = 1_000_000;
   private static final long DAY = 86_400_000;
 
-  /** 100 MB/s in all: 0.25 + 0.5 + 0.25 hundredths of a second for a megabyte. */
+  /** 100 MB/s overall: a megabyte takes 2.5 ms to write, 5 ms to transfer and 2.5 ms to read. */
   private static final LinkMeasurement SLOW = new LinkMeasurement(0.1, 0.2, 400e6, 200e6, 400e6);
 
   private static Candidate candidate(long imageBytes) {
@@ -45,7 +45,9 @@ class LinkMeasurementTest {
   @Test
   void anImageIsWrittenCarriedAndReadOneAfterTheOther() {
     assertThat(SLOW.travelSeconds(100 * MEGABYTE, 100e6)).isCloseTo(1.0, within(1e-9));
-    assertThat(SLOW.travelSeconds(100 * MEGABYTE, 0)).as("is there").isCloseTo(0.5, within(1e-9));
+    assertThat(SLOW.travelSeconds(100 * MEGABYTE, 0))
+        .as("already pre-copied")
+        .isCloseTo(0.5, within(1e-9));
     assertThat(SLOW.setupSeconds()).isCloseTo(0.5, within(1e-9));
     assertThatThrownBy(() -> new LinkMeasurement(0.1, 0.1, 0, 1, 1))
         .isInstanceOf(IllegalArgumentException.class);
@@ -79,14 +81,14 @@ class LinkMeasurementTest {
     List<NodeName> others = List.of(GAMMA, BETA);
     assertThat(LinkRefresh.due(Map.of(BETA, 5L), others, 10, DAY)).contains(GAMMA);
     assertThat(LinkRefresh.due(Map.of(BETA, 5L), others, DAY + 5, DAY))
-        .as("before one that is old")
+        .as("an unmeasured link precedes a stale one")
         .contains(GAMMA);
     assertThat(LinkRefresh.due(Map.of(BETA, 5L, GAMMA, 4L), others, 10, DAY)).isEmpty();
     assertThat(LinkRefresh.due(Map.of(BETA, 5L, GAMMA, 4L), others, DAY + 5, DAY)).contains(GAMMA);
     assertThat(LinkRefresh.due(Map.of(BETA, 5L, GAMMA, 4L), List.of(BETA), DAY + 5, DAY))
-        .as("who does not answer is not asked")
+        .as("unreachable nodes are skipped")
         .contains(BETA);
-    assertThat(LinkRefresh.due(Map.of(), others, 10, 0)).as("switched off").isEmpty();
+    assertThat(LinkRefresh.due(Map.of(), others, 10, 0)).as("disabled").isEmpty();
   }
 
   @Test

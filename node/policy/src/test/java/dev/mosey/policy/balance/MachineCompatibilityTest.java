@@ -42,7 +42,9 @@ class MachineCompatibilityTest {
     assertThat(haswell.obstacle("beta", haswell)).isNull();
     assertThat(haswell.obstacle("beta", skylake)).contains("XSAVE");
     assertThat(haswell.obstacle("beta", cpu(960, "xsave", "avx2"))).contains("XSAVE");
-    assertThat(haswell.obstacle("beta", zen)).as("it could go on to skylake").contains("XSAVE");
+    assertThat(haswell.obstacle("beta", zen))
+        .as("the task could later migrate to skylake")
+        .contains("XSAVE");
     assertThat(haswell.withXsaveBytes(0).obstacle("beta", skylake)).contains("XSAVE");
     assertThat(zen.obstacle("beta", skylake)).isNull();
   }
@@ -62,7 +64,9 @@ class MachineCompatibilityTest {
     assertThat(OLD.withCriu("4.2.1").obstacle("beta", OLD.withCriu("4.1.1")))
         .isEqualTo("beta has an older CRIU (4.1)");
     assertThat(OLD.withCriu("4.1.1").obstacle("beta", OLD.withCriu("4.2"))).isNull();
-    assertThat(OLD.withCriu("4.2").obstacle("beta", OLD)).as("it does not say").isNull();
+    assertThat(OLD.withCriu("4.2").obstacle("beta", OLD))
+        .as("the target reports no CRIU version")
+        .isNull();
     MachineCompatibility kind = OLD.withCriu("4.2.1");
     assertThat(MachineCompatibility.ofImage(kind.format())).isEqualTo(kind);
     assertThat(MachineCompatibility.in(Resources.of(kind.published()))).isEqualTo(kind);

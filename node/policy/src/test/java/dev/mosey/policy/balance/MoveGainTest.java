@@ -7,7 +7,10 @@ import dev.mosey.policy.balance.MoveGain.Verdict;
 import org.junit.jupiter.api.Test;
 
 class MoveGainTest {
-  /** 40 s would have remained, 30 of them to be gained: expected to run for 10 s there. */
+  /**
+   * A task with 40 s remaining and a predicted gain of 30 s, so it should run for 10 s on the
+   * target.
+   */
   private static final MoveGain MADE = MoveGain.made(30, 40, 0.5, 1_000);
 
   @Test

@@ -27,7 +27,10 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What surrounds the decision: costs, what is under way, evacuation, comparable nodes. */
+/**
+ * Tests the balancer's supporting classes: migration costs, in-flight load, evacuation and node
+ * states.
+ */
 class MovesAsideTest {
   private static final MoveCosts COSTS = MoveCosts.of(Tunes.DEFAULTS, Map.of());
 
@@ -41,18 +44,18 @@ class MovesAsideTest {
     assertThat(measured.measuredTo(BETA, 0, 0, 0.6).measured().get(BETA))
         .isCloseTo(0.2 + (0.6 - 0.2) / 4, within(1e-9));
     Candidate restart = process(1, 60, MoveMode.RESTART, 0, 0);
-    assertThat(COSTS.seconds(restart, BETA)).as("all is done again").isEqualTo(60.5);
+    assertThat(COSTS.seconds(restart, BETA)).as("a restart repeats all work").isEqualTo(60.5);
   }
 
   @Test
   void onlyWhatChangesOfAnImageIsPaidForAsFarAsTheRestCanGoAhead() {
     Candidate large = process(1, 60, MoveMode.LIVE, 100 << 20, 0);
-    assertThat(large.dirtyBytes()).as("all, when it is not known").isEqualTo(100 << 20);
+    assertThat(large.dirtyBytes()).as("defaults to the whole image").isEqualTo(100 << 20);
     assertThat(COSTS.seconds(dirty(large, 5 << 20), BETA)).isCloseTo(0.5 + 0.1, within(1e-9));
     assertThat(COSTS.seconds(dirty(large, Long.MAX_VALUE), BETA)).isCloseTo(2.5, within(1e-9));
     Candidate huge = process(1, 60, MoveMode.LIVE, 1_000 << 20, 0);
     assertThat(COSTS.seconds(dirty(huge, 0), BETA))
-        .as("in 4 s 200 MiB go ahead")
+        .as("200 MiB are pre-copied in 4 s")
         .isCloseTo(0.5 + 16, within(1e-9));
     MoveCosts measured = COSTS.measuredTo(BETA, 100 << 20, 5 << 20, 0.3);
     assertThat(measured.measured().get(BETA)).as("set-up").isCloseTo(0.2, within(1e-9));
@@ -72,7 +75,9 @@ class MovesAsideTest {
       assertThat(none.stays().get(id(1)).sentence())
           .isEqualTo("no other eligible node can restore the task: beta's CPU lacks sse4_1");
     }
-    assertThat(target(leaving(live, node("beta", 0)))).as("it does not say").isEqualTo(BETA);
+    assertThat(target(leaving(live, node("beta", 0))))
+        .as("the target's compatibility is unknown")
+        .isEqualTo(BETA);
   }
 
   private static NodeName target(BalanceDecision decision) {

@@ -55,7 +55,9 @@ class OpportunityCostPolicyTest {
         .isGreaterThan(POLICY.price(full, GIB, THREE));
   }
 
-  /** Whom a newcomer slows it slows until one of them ends, unless others keep coming. */
+  /**
+   * A new task slows the others only until one of them finishes, unless more tasks keep arriving.
+   */
   @Test
   void aBurstIntoIdleNodesFillsFastOnesFurtherThanLoadThatLasts() {
     NodeState fast = node("alpha", 0.25, 4, 4, 0);
@@ -98,7 +100,10 @@ class OpportunityCostPolicyTest {
         self, peers, candidates, MoveCosts.of(Tunes.DEFAULTS, Map.of()), 8, false, caution);
   }
 
-  /** The differential, the margin and its caution hold for the first move of each round. */
+  /**
+   * Checks the caution-scaled cost margin for every migration, and the differential for the first
+   * one.
+   */
   @Property(seed = "1", tries = 2_000)
   void neverMovesForAGainUnderTheThreshold(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -124,7 +129,7 @@ class OpportunityCostPolicyTest {
     }
   }
 
-  /** The cost of all falls with each move, so nothing can go in circles. */
+  /** Every migration lowers the total cost, so cycles are impossible. */
   @Property(seed = "1", tries = 2_000)
   void noMoveIsUndoneByTheSameRule(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -144,7 +149,9 @@ class OpportunityCostPolicyTest {
               situation.costs(),
               8,
               false);
-      assertThat(POLICY.decide(back, random).departures()).as("back from %s", departure).isEmpty();
+      assertThat(POLICY.decide(back, random).departures())
+          .as("reversal of %s", departure)
+          .isEmpty();
     }
   }
 

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A round that is told to be quiet would have moved nothing. */
+/** Checks that the balancer's fast path skips only rounds that would not migrate any task. */
 class QuietRoundTest {
   private static final long NOW = 1_000_000;
 
@@ -84,7 +84,7 @@ class QuietRoundTest {
         assertThat(decision.departures()).as("seed %s", seed).isEmpty();
       }
     }
-    assertThat(quiet).as("it is told often").isGreaterThan(500);
-    assertThat(moves).as("and there is something to miss").isGreaterThan(500);
+    assertThat(quiet).as("many rounds are skipped").isGreaterThan(500);
+    assertThat(moves).as("many rounds migrate tasks").isGreaterThan(500);
   }
 }

@@ -77,7 +77,7 @@ class ThresholdPolicyTest {
 
   @Test
   void needsTheDifferentialAfterArrival() {
-    // On one core a process adds 1.0: beta would have 2.0, and 2.2 - 2.0 is less than 0.3.
+    // On one core a task adds 1.0: beta would have 2.0, and 2.2 - 2.0 is less than 0.3.
     BalanceDecision below =
         decide(situation(node("alpha", 2.2), List.of(node("beta", 1)), process(1, 3_600)));
     assertThat(reason(below, 1)).isEqualTo(StayReason.BELOW_DIFFERENTIAL);
@@ -88,7 +88,7 @@ class ThresholdPolicyTest {
 
   @Test
   void countsTheDifferentialInProcessesOfTheTarget() {
-    // On eight cores a process adds 1/8: nine here and seven there become eight and eight.
+    // On eight cores a task adds 1/8: nine tasks on alpha and seven on beta become eight each.
     BalanceDecision decision =
         decide(
             situation(
@@ -190,7 +190,7 @@ class ThresholdPolicyTest {
 
   @Test
   void whatBeginsAgainDoesNotMoveForLoad() {
-    // It would have to win back all that it has done, and nobody promises that.
+    // A restart loses all completed work, which the predicted gain cannot make up for.
     Candidate restart = process(1, 600, MoveMode.RESTART, 0, 0);
     BalanceDecision decision =
         decide(situation(node("alpha", 9), List.of(node("beta", 0)), restart));
@@ -229,7 +229,9 @@ class ThresholdPolicyTest {
             new MoveCosts(0.5, 50 << 20, Map.of()),
             2,
             false);
-    assertThat(decide(few).departures()).as("bound by what may be under way").hasSize(2);
+    assertThat(decide(few).departures())
+        .as("limited by the maximum of concurrent migrations")
+        .hasSize(2);
   }
 
   @Test
@@ -244,7 +246,8 @@ class ThresholdPolicyTest {
 
   @Test
   void memoryGoesBeforeLoad() {
-    // 400 of 16,000 MiB are free: under 5 %; 10 % are wanted, 1,200 MiB more.
+    // 400 of 16,000 MiB are free, which is below 5%. Reaching the 10% target takes another 1,200
+    // MiB.
     NodeState self = memory(node("alpha", 0.5, 1, 8, 0), 400);
     BalanceDecision decision =
         decide(
@@ -256,8 +259,8 @@ class ThresholdPolicyTest {
                 process(3, 60, MoveMode.CHECKPOINT, 0, 100L << 20)));
     assertThat(decision.departures()).hasSize(1);
     Departure departure = decision.departures().getFirst();
-    assertThat(departure.id()).as("the smallest that is enough").isEqualTo(id(2));
-    assertThat(departure.target()).as("where it stays above memory-low").isEqualTo(BETA);
+    assertThat(departure.id()).as("the smallest task that frees enough memory").isEqualTo(id(2));
+    assertThat(departure.target()).as("the target that stays above memory-low").isEqualTo(BETA);
     assertThat(departure.reason()).isEqualTo("memory");
   }
 
@@ -312,7 +315,7 @@ class ThresholdPolicyTest {
               .departures()
               .size();
     }
-    // Room for three (level 3.5), seven senders.
+    // Seven senders share the capacity for three tasks (the mean load is 3.5).
     assertThat(sent / 700.0).isCloseTo(3 / 7.0, within(0.08));
   }
 
@@ -345,7 +348,8 @@ class ThresholdPolicyTest {
         new ThresholdPolicy(Tunes.DEFAULTS)
             .prospects(situation(node("alpha", 4), peers, process(1, 60)));
     assertThat(prospects).extracting(MoveEstimate::node).containsExactly(GAMMA, BETA);
-    // Half as many there, itself counted: half of the 60 s that it is taken to have left.
+    // The load on gamma after the migration is half of alpha's, which saves half of the estimated
+    // 60 s.
     assertThat(prospects.getFirst().gainSeconds()).isCloseTo(30, within(0.1));
     assertThat(prospects.getLast().gainSeconds()).isNegative();
     assertThat(prospects).allSatisfy(each -> assertThat(each.costSeconds()).isPositive());

@@ -20,12 +20,15 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Who leaves: for memory, and of several that would gain. A node here has 16,000 MiB. */
+/**
+ * Tests which task migrates when memory is short or several tasks would gain. Each node has 16,000
+ * MiB.
+ */
 class VictimTest {
-  /** 1,200 MiB are missing until a tenth is free. */
+  /** Must free 1,200 MiB to reach 10% free memory. */
   private static final NodeState FULL = memory(node("alpha", 1), 400);
 
-  /** Half of it is free; a twentieth, 800 MiB, is to leave. */
+  /** Half of the memory is free, but the pressure makes the node shed 5% (800 MiB). */
   private static final NodeState PRESSED = pressed(node("alpha", 1), 30);
 
   private static final List<NodeState> PEERS = List.of(node("beta", 1), node("gamma", 1));
@@ -42,7 +45,7 @@ class VictimTest {
         .departures();
   }
 
-  /** Its image is as large as its memory. */
+  /** Returns a long-running task whose image, if there is one, is as large as its resident set. */
   private static Candidate resident(int number, MoveMode move, long mb) {
     return process(number, HOURS, move, move.saves() ? mb << 20 : 0, mb << 20);
   }
@@ -57,10 +60,10 @@ class VictimTest {
     assertThat(ids(leave(FULL, restart, resident(2, MoveMode.LIVE, 3_000)))).containsExactly(id(2));
     Candidate begun = process(3, 20, MoveMode.RESTART, 0, 1_200L << 20);
     assertThat(ids(leave(FULL, begun, resident(2, MoveMode.LIVE, 3_000))))
-        .as("also before what would lose less time than the other stands still")
+        .as("even if the restart would cost less than the live migration's downtime")
         .containsExactly(id(2));
     assertThat(ids(leave(FULL, restart, resident(2, MoveMode.CHECKPOINT, 500))))
-        .as("and that only where the others are not enough")
+        .as("restarts a task only if the others free too little")
         .containsExactly(id(2), id(1));
   }
 
@@ -79,7 +82,9 @@ class VictimTest {
     assertThat(departures).hasSize(1);
     assertThat(departures.getFirst().reason()).isEqualTo("memory");
     assertThat(departures.getFirst().figures()).containsEntry("memory_pressure", 30.0);
-    assertThat(leave(pressed(node("alpha", 1), 9), two)).as("under the tune").isEmpty();
+    assertThat(leave(pressed(node("alpha", 1), 9), two))
+        .as("below the memory-pressure threshold")
+        .isEmpty();
     Tunes never = Tunes.DEFAULTS.with(Map.of("memory-pressure", "100"), ALPHA);
     assertThat(leave(never, pressed(node("alpha", 1), 100), PEERS, two)).isEmpty();
   }
@@ -109,10 +114,10 @@ class VictimTest {
     Candidate computes = busy(process(2, 60), 0.5);
     assertThat(ids(leave(Tunes.DEFAULTS, self, peers, sleeps, computes))).containsExactly(id(2));
     assertThat(ids(leave(Tunes.DEFAULTS, self, peers, process(1, 600), computes)))
-        .as("what does not tell counts as if it computed")
+        .as("unknown CPU usage counts as CPU-bound")
         .containsExactly(id(1));
     assertThat(ids(leave(Tunes.DEFAULTS, self, peers, sleeps)))
-        .as("whether a move pays is another question")
+        .as("CPU usage affects only the order")
         .containsExactly(id(1));
   }
 }

@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ExitClassifierTest {
-  /** Every end that there is: what the kernel says, whether a wish came before it, and whose. */
+  /**
+   * Covers combinations of the kernel's exit status and the cause of a preceding termination
+   * request.
+   */
   @ParameterizedTest
   @CsvSource({
     "0,   ,              GOOD, 0",
@@ -36,7 +39,9 @@ class ExitClassifierTest {
     assertThat(ExitClassifier.of(said)).isEqualTo(verdict);
     assertThat(said.shellStatus()).isEqualTo(shown);
     assertThat(said.reason()).isEqualTo(asked);
-    assertThat(ExitClassifier.said(exit, true, asked)).as("it was sooner").isEqualTo(exit);
+    assertThat(ExitClassifier.said(exit, true, asked))
+        .as("the task exited before the termination request")
+        .isEqualTo(exit);
   }
 
   @ParameterizedTest

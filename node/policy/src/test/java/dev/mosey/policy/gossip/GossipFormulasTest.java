@@ -53,7 +53,10 @@ class GossipFormulasTest {
     assertThat(GossipFormulas.entriesUpTo(1_000, 32, 256)).isCloseTo(256, within(0.01));
   }
 
-  /** The maximum of N - 1 independent ages with the published distribution, integrated. */
+  /**
+   * Numerically integrates the expected maximum of N - 1 independent ages with the published
+   * distribution.
+   */
   @ParameterizedTest(name = "N={0} W={1}")
   @CsvSource({"32, 8", "32, 16", "64, 32", "256, 64", "1024, 8", "1024, 64"})
   void theMaximalAgeIsTheExpectedMaximumOfThePublishedDistribution(int nodes, int window) {
@@ -73,7 +76,9 @@ class GossipFormulasTest {
     int window = GossipFormulas.windowFor(11.1, 256);
     assertThat(GossipFormulas.averageAge(window, 256)).isLessThanOrEqualTo(11.1);
     assertThat(GossipFormulas.averageAge(window - 1, 256)).isGreaterThan(11.1);
-    assertThat(GossipFormulas.windowFor(0.1, 256)).as("out of reach").isEqualTo(255);
+    assertThat(GossipFormulas.windowFor(0.1, 256))
+        .as("the target age is unattainable")
+        .isEqualTo(255);
     assertThat(GossipFormulas.windowFor(5, 1)).isEqualTo(1);
     assertThat(GossipFormulas.windowFor(5, 2)).isEqualTo(2);
   }

@@ -61,7 +61,7 @@ class GossipPolicyTest {
     for (int step = 0; step < 90_000; step++) {
       told.merge(policy.next(null, alive, suspects, random), 1, Integer::sum);
     }
-    // One step in nine draws from all ten.
+    // One step in nine picks from all ten nodes, including the suspect.
     assertThat(told.get(suspects.getFirst())).isBetween(850, 1_150);
     for (NodeName name : alive) {
       assertThat(told.get(name)).isBetween(9_500, 10_300);
@@ -109,7 +109,7 @@ class GossipPolicyTest {
     assertThatThrownBy(() -> new GossipPolicy(0, 4, 64)).hasMessageContaining("average age");
   }
 
-  /** Virtual time: 64 nodes, one step each in turn; what they know is as old as it should be. */
+  /** Simulates 64 nodes in virtual time and compares the average report age with the formula. */
   @Test
   void measuredAgesFollowTheFormulas() {
     int nodes = 64;
@@ -133,7 +133,7 @@ class GossipPolicyTest {
         List<NodeName> others = new ArrayList<>(names);
         others.remove(i);
         NodeName target = policy.next(null, others, List.of(), random);
-        // Told at the next step: a report is one step old when it arrives.
+        // Reports are delivered at the next step, so they are one step older on arrival.
         for (LoadReport report : sent.get(i)) {
           tables.get(names.indexOf(target)).merge(report.aged(1_000), now + 1_000);
         }

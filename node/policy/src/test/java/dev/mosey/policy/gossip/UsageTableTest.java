@@ -32,7 +32,7 @@ class UsageTableTest {
     assertThat(gamma.takeChanged()).isTrue();
     assertThat(gamma.takeChanged()).isFalse();
     assertThat(gamma.elsewhere()).isEqualTo(Map.of("ann", 15.0, "bob", 1.0));
-    assertThat(alpha.elsewhere()).as("its own is known better at home").containsEntry("ann", 10.0);
+    assertThat(alpha.elsewhere()).as("excludes local usage").containsEntry("ann", 10.0);
   }
 
   @Test
@@ -46,7 +46,7 @@ class UsageTableTest {
     assertThat(alpha.loadsElsewhere()).isEqualTo(Map.of("ann", new UserLoad(2, 1, 4, 512)));
     beta.own(Map.of(), Map.of());
     beta.window(random).forEach(alpha::merge);
-    assertThat(alpha.loadsElsewhere()).as("nothing runs there any more").isEmpty();
+    assertThat(alpha.loadsElsewhere()).as("beta has no tasks left").isEmpty();
   }
 
   @Test

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A home that was brought back from a backup: others may remember what it does not. */
+/** Tests a home that was restored from a backup, when hosts may have newer state than the home. */
 class BackupRecoveryTest {
   private static final BooksLimits.Backup JUMP = BooksLimits.USUAL.backup();
   private static final long PATIENCE = HomeMachineFixture.RULES.homeWaits(HomeMachineFixture.LEASE);
@@ -34,7 +34,7 @@ class BackupRecoveryTest {
     return home.machine.view().heads(5, Map.of(), home.now());
   }
 
-  /** What happens after this is lost. */
+  /** Takes a backup. Restoring the backup loses all later events. */
   private List<BooksEvent> backup() {
     return List.copyOf(home.journal);
   }
@@ -74,7 +74,7 @@ class BackupRecoveryTest {
                 PendingReasons.MAY_STILL_RUN.text(), home.now().epochMillis() + PATIENCE));
     home.report(BETA, guest(number, 1, running()));
     assertThat(home.orders(BETA))
-        .as("what these books do not know of is ended")
+        .as("an unknown attempt is stopped")
         .singleElement()
         .isInstanceOfSatisfying(
             Order.Stop.class, stop -> assertThat(stop.incarnation()).isEqualTo(1));
@@ -84,7 +84,9 @@ class BackupRecoveryTest {
     assertThat(home.element(number, 0)).isNull();
     home.millis += 1;
     tick();
-    assertThat(home.effects).as("the scheduler is told").contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects)
+        .as("the scheduler is notified")
+        .contains(new HomeEffect.QueueChanged());
     assertThat(heads()).hasSize(1);
     home.place(number, GAMMA, 0);
     assertThat(home.element(number, 0).incarnation()).isEqualTo(JUMP.attempts());
@@ -95,7 +97,7 @@ class BackupRecoveryTest {
     long number = home.submit(HomeSamples.job().array("0-2").nodeLoss(NodeLoss.FAIL).spec());
     home.place(number, BETA, 0);
     List<BooksEvent> backup = backup();
-    // The lost books had the others run to their ends.
+    // The other tasks may have run to completion after the backup.
     home.restoreFrom(backup);
     home.restart();
     home.millis += PATIENCE;
@@ -111,7 +113,7 @@ class BackupRecoveryTest {
         .extracting(Job::holdReason)
         .isEqualTo(PendingReasons.MAY_HAVE_RUN);
     assertThat(home.machine.view().state(job, 0, home.now()))
-        .as("what ran in the backup, and was heard of no more")
+        .as("running at backup time and never reported again")
         .isEqualTo(State.LOST);
 
     home.run(new BooksCommand.Release(number));
@@ -133,7 +135,9 @@ class BackupRecoveryTest {
       assertThat(job.ending(0).outcome()).isEqualTo(BooksEvent.Outcome.LOST);
       assertThat(job.ending(0).exit().cause()).isEqualTo(Cause.FROM_BACKUP);
     }
-    assertThat(home.machine.books().job(placed).isEnded()).as("it may run").isFalse();
+    assertThat(home.machine.books().job(placed).isEnded())
+        .as("the task may still be running")
+        .isFalse();
   }
 
   @Test
@@ -163,7 +167,7 @@ class BackupRecoveryTest {
     long number = home.submit(spec());
     home.place(number, BETA, 0);
     List<BooksEvent> backup = backup();
-    // The lost books moved it on to gamma.
+    // The task may have migrated to gamma after the backup.
     home.restoreFrom(backup);
     home.report(BETA);
     assertThat(home.orders(BETA)).isEmpty();

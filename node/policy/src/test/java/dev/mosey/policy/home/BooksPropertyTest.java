@@ -21,7 +21,7 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Rules that hold for whatever is asked of a home, in any order. */
+/** Checks the invariants of the job records under random command sequences. */
 class BooksPropertyTest {
   private static final int STEPS = 60;
   private static final List<HostId> HOSTS =
@@ -199,7 +199,10 @@ class BooksPropertyTest {
         });
   }
 
-  /** Promises about every history, checked on the journal alone. */
+  /**
+   * Checks from the journal that attempt numbers increase and that cancelled or held tasks are
+   * never placed.
+   */
   @Property(seed = "1", tries = 300)
   void theJournalKeepsThePromises(@ForAll long seed) {
     history(seed, this::sumsAreRight);

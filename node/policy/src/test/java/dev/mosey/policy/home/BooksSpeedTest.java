@@ -16,8 +16,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rough bounds on processor time, ten times what was measured: they find a scan over everything,
- * not a slow machine.
+ * Detects accidental full scans. The CPU time limits are ten times the measured values, so that
+ * slow machines pass.
  */
 class BooksSpeedTest {
   private static final int MANY = 100_000;
@@ -31,7 +31,7 @@ class BooksSpeedTest {
     return (threads.getCurrentThreadCpuTime() - before) / 1_000_000;
   }
 
-  /** Starts and ends tasks of a job, 50 at a time; nothing is kept of what was journalled. */
+  /** Starts and finishes each batch of tasks, and discards the journal events. */
   private void startAndEnd(List<Assignment> batches) {
     for (Assignment batch : batches) {
       home.run(new BooksCommand.Place(List.of(batch)));
@@ -62,7 +62,7 @@ class BooksSpeedTest {
     System.out.println("10,000 tasks of an array, started and ended: " + millis + " ms of CPU");
     assertThat(millis).isLessThan(1_500);
     assertThat(Json.bytes(home.machine.books().snapshot()).length)
-        .as("alike tasks are kept as runs")
+        .as("tasks in the same state are stored as ranges")
         .isLessThan(5_000);
   }
 

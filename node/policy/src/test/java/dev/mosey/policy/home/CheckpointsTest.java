@@ -23,7 +23,10 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Two checkpoints are kept at home; what can't be read gives way to the one before. */
+/**
+ * The home stores two checkpoints per task and falls back to the older one if the newer is
+ * unreadable.
+ */
 class CheckpointsTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
   private final long number = home.submit(HomeSamples.job().spec());
@@ -36,7 +39,7 @@ class CheckpointsTest {
     return HomeSamples.image(image, HOME);
   }
 
-  /** Runs at beta, and its checkpoints with these numbers come home. */
+  /** Runs the task on beta and stores the checkpoints with the given numbers on the home. */
   private void saves(int... images) {
     home.place(number, BETA, 0);
     int incarnation = element().incarnation();
@@ -175,7 +178,7 @@ class CheckpointsTest {
   void aHostThatCouldNotReadADamagedCheckpointGetsTheOneBeforeAtOnce() {
     saves(1, 2);
     isLost();
-    // Faster than the home reads a long file.
+    // The refusals arrive before the home has finished verifying a large image.
     for (int attempt = 0; attempt < 3; attempt++) {
       startedFrom(GAMMA);
       refuses(GAMMA);
@@ -183,7 +186,9 @@ class CheckpointsTest {
     assertThat(avoided()).contains(GAMMA.node());
     damaged(2);
     assertThat(avoided()).isEmpty();
-    assertThat(home.effects).as("the scheduler is told").contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects)
+        .as("the scheduler is notified")
+        .contains(new HomeEffect.QueueChanged());
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 
@@ -197,7 +202,7 @@ class CheckpointsTest {
     damaged(2);
     refuses(GAMMA);
     assertThat(avoided()).isEmpty();
-    assertThat(isChecked(2)).as("it is known").isFalse();
+    assertThat(isChecked(2)).as("already known to be corrupt").isFalse();
     assertThat(startedFrom(GAMMA)).isEqualTo(kept(1));
   }
 
@@ -235,7 +240,7 @@ class CheckpointsTest {
     damaged(1);
     assertThat(element().checkpoint()).isEqualTo(kept(2));
     assertThat(element().earlier()).isNull();
-    assertThat(damaged(1)).as("it is said once").isEmpty();
+    assertThat(damaged(1)).as("recorded only once").isEmpty();
   }
 
   @Test

@@ -85,7 +85,7 @@ class DependencyTest {
     long second =
         home.submit(HomeSamples.job().array("2-4").after(after(After.Kind.EACH, first)).spec());
     assertThat(job(second).ending(2).outcome())
-        .as("element 4 has nothing to wait for")
+        .as("array task 4 has no corresponding task")
         .isEqualTo(Outcome.CANCELLED);
     home.run(new BooksCommand.Place(List.of(new Assignment(first, List.of(new Run(0, 2)), BETA))));
     home.report(

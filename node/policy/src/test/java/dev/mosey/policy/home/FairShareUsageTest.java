@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Users take turns by what they have used of late. */
+/** Tests that the queue orders users by their recent usage. */
 class FairShareUsageTest {
   private static final long HOUR = 3_600_000;
 

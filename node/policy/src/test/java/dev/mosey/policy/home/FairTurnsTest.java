@@ -47,8 +47,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Several nodes over time, each home and host at once, with the books, the turns and the room that
- * nodes have: what users get of them who all want more than there is.
+ * Simulates an oversubscribed cluster, in which every node is both a home and a host, and checks
+ * the share that each user receives over time.
  */
 class FairTurnsTest {
   private static final BalancePolicy POLICY = new ThresholdPolicy(Tunes.DEFAULTS);
@@ -135,13 +135,13 @@ class FairTurnsTest {
           0);
     }
 
-    /** What this host offers to a home now. */
+    /** Returns the capacity that this host currently offers to the given home. */
     private OfferedCapacity room(Node to) {
       NodeState state = NodeState.of(report(), 60 * SECOND);
       Share share = offers.getOrDefault(to.id.node(), Division.CLOSED.unclaimed());
       int slots = Math.min(share.slots(), SLOTS - guests.size());
       KeptRoom kept = share.kept();
-      if (kept != null) { // as a host refuses what comes too late
+      if (kept != null) { // A real host refuses tasks that arrive after its slots have filled.
         int left = Math.min(kept.slots(), SLOTS - guests.size());
         kept = new KeptRoom(kept.job(), kept.waitedMillis(), free(), left, kept.startsInMillis());
       }
@@ -174,7 +174,10 @@ class FairTurnsTest {
     return nodes.stream().filter(node -> node.id.node().equals(name)).findFirst().orElseThrow();
   }
 
-  /** A second passes: what has ended is reported, what was used is told, and free room is given. */
+  /**
+   * Advances one second: hosts report exits, homes gossip usage, and free capacity is offered and
+   * filled.
+   */
   private void second() {
     millis += SECOND;
     for (Node host : nodes) {
@@ -248,9 +251,7 @@ class FairTurnsTest {
         firstBegun.putIfAbsent(new JobId(home.id.node(), job.number()), millis);
       }
     }
-    assertThat(host.guests)
-        .as("no host gets more than it has room for")
-        .hasSizeLessThanOrEqualTo(4);
+    assertThat(host.guests).as("no host exceeds its capacity").hasSizeLessThanOrEqualTo(4);
     assertThat(host.free().cores()).isNotNegative();
   }
 
@@ -268,7 +269,7 @@ class FairTurnsTest {
       second();
     }
     int alone = begun("ann");
-    assertThat(alone).as("nobody else wants anything").isEqualTo(4 * nodes.size() * SLOTS);
+    assertThat(alone).as("no competing user").isEqualTo(4 * nodes.size() * SLOTS);
     long since = millis;
     alpha.submit(HomeSamples.job().user("bob").array("1-100"));
     HomeSamples wide = HomeSamples.job().user("bob").resources(Resources.of(SLOTS, 0));
@@ -277,15 +278,15 @@ class FairTurnsTest {
     while (begun("bob") <= 100) {
       second();
       most = Math.max(most, Math.abs(begun("ann") - alone - begun("bob")));
-      assertThat(millis - since).as("nobody is starved").isLessThan(100 * SECOND);
+      assertThat(millis - since).as("no user is starved").isLessThan(100 * SECOND);
     }
     assertThat(most)
-        .as("how far Bob was ahead: he makes up for what Ann had alone")
+        .as("Bob's lead compensates for Ann's head start")
         .isBetween(alone / 2, alone + nodes.size() * SLOTS);
     assertThat(firstBegun.get(large) - since).isLessThanOrEqualTo(2 * SMALL_MILLIS);
   }
 
-  /** A user wants more than there is, in tasks of this length. */
+  /** Submits more tasks of the given duration than the cluster can run. */
   private void floods(int node, String user, int seconds, Resources each) {
     lengths.put(user, seconds * SECOND);
     nodes.get(node).submit(HomeSamples.job().user(user).array("1-9000").resources(each));
@@ -295,7 +296,10 @@ class FairTurnsTest {
     IntStream.range(0, size).mapToObj(i -> new Node("pc" + i)).forEach(nodes::add);
   }
 
-  /** After five minutes each has had nine tenths of an even part of so many places at least. */
+  /**
+   * Runs for five minutes and asserts that every user received over 90% of an equal share of the
+   * slots.
+   */
   private void allHaveTheirShareOf(int places) {
     int seconds = 300;
     IntStream.range(0, seconds).forEach(i -> second());

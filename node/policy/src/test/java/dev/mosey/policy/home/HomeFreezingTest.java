@@ -19,7 +19,7 @@ import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a home does about processes that are frozen, by whomever. */
+/** Tests how the home handles tasks that are frozen by a user or by their host. */
 class HomeFreezingTest {
   private static final Image IMAGE = HomeSamples.image(1, BETA.node());
 
@@ -54,7 +54,9 @@ class HomeFreezingTest {
     freeze(number);
     assertThat(home.orders(BETA)).contains(new Order.Freeze(id(number), 1, true));
     home.report(BETA, guest(number, 1, running()));
-    assertThat(home.orders(BETA)).as("again").contains(new Order.Freeze(id(number), 1, true));
+    assertThat(home.orders(BETA))
+        .as("the order is repeated")
+        .contains(new Order.Freeze(id(number), 1, true));
     home.report(BETA, guest(number, 1, left(FrozenBy.HAND)));
     assertThat(state(number)).isEqualTo(State.FROZEN);
     assertThat(home.element(number, 0).restarts()).isZero();
@@ -94,7 +96,7 @@ class HomeFreezingTest {
     home.place(number, GAMMA, 0);
     assertThat(state(number)).isEqualTo(State.FROZEN);
     home.run(new BooksCommand.Release(number));
-    assertThat(state(number)).as("a release lets it go on as well").isEqualTo(State.WAITING);
+    assertThat(state(number)).as("a release also thaws the task").isEqualTo(State.WAITING);
   }
 
   @Test
@@ -125,7 +127,7 @@ class HomeFreezingTest {
     assertThat(state(number)).isEqualTo(State.FROZEN);
     assertThat(home.element(number, 0).frozen()).isEqualTo(FrozenBy.LOAD);
     home.place(number, GAMMA, 0);
-    assertThat(state(number)).as("it rests").isEqualTo(State.FROZEN);
+    assertThat(state(number)).as("backing off").isEqualTo(State.FROZEN);
     long pause = BooksLimits.USUAL.retry().pauseMillis();
     rests(pause);
     home.place(number, GAMMA, 0);

@@ -21,7 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A home machine with its journal, its clock and the orders that it sent. */
+/** Drives a {@link HomeMachine} with a manual clock and records its journal and effects. */
 final class HomeMachineFixture {
   static final long LEASE = 10_000;
   static final LeaseRules RULES = new LeaseRules(0.01, 0);
@@ -54,7 +54,7 @@ final class HomeMachineFixture {
     return new ClockReading(millis + 1_000_000_000, millis);
   }
 
-  /** Loses all that is not journalled, and opens again. */
+  /** Simulates a restart: discards the in-memory state and replays the journal. */
   void restart() {
     Books books = new Books(HomeSamples.HOME, limits);
     journal.forEach(books::apply);
@@ -62,7 +62,7 @@ final class HomeMachineFixture {
     open();
   }
 
-  /** Loses all that is not in the backup, which is brought back. */
+  /** Replaces the journal with the backup and starts a new session. */
   void restoreFrom(List<BooksEvent> backup) {
     journal.clear();
     journal.addAll(backup);
@@ -73,7 +73,9 @@ final class HomeMachineFixture {
     openFromBackup();
   }
 
-  /** As a node does for as long as it runs, whenever it opens its books. */
+  /**
+   * Opens the job records with the backup flag, which a restored node passes for its whole session.
+   */
   void openFromBackup() {
     run(new BooksCommand.Open(new HostId(HomeSamples.HOME, session), "store", true, true));
   }
@@ -90,7 +92,7 @@ final class HomeMachineFixture {
     return turn.replies().get(0);
   }
 
-  /** Events that the command led to. */
+  /** Runs the command and returns the resulting events. */
   List<BooksEvent> events(BooksCommand command) {
     int before = journal.size();
     run(command);
@@ -114,14 +116,14 @@ final class HomeMachineFixture {
     return events(new BooksCommand.HostReport(new Report(host, seq, null, List.of(guests))));
   }
 
-  /** The report of that machine, which has this name now. */
+  /** Sends a host report that carries the given machine id. */
   List<BooksEvent> reportFrom(String machine, HostId host, Report.Guest... guests) {
     long seq = seqs.merge(host.node(), 1L, Long::sum);
     Report report = new Report(host, seq, null, List.of(guests)).from(machine);
     return events(new BooksCommand.HostReport(report));
   }
 
-  /** The report of a session to which an older one has handed its guests. */
+  /** Sends a report from a host session that took over the guests of an earlier session. */
   List<BooksEvent> handedOn(HostId host, long continues, Report.Guest... guests) {
     long seq = seqs.merge(host.node(), 1L, Long::sum);
     return events(
@@ -129,7 +131,7 @@ final class HomeMachineFixture {
             new Report(host, seq, null, List.of(guests), false, continues)));
   }
 
-  /** All orders of the last command to this node. */
+  /** Returns the orders that the last command sent to the host. */
   List<Order> orders(HostId host) {
     List<Order> orders = new ArrayList<>();
     for (HomeEffect effect : effects) {

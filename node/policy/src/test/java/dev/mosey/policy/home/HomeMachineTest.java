@@ -77,7 +77,7 @@ class HomeMachineTest {
         .containsExactly(
             new Order.Start(id(number), 1, null, 0, HomeMachineFixture.LEASE, null, true));
     home.report(BETA, guest(number, 1, running()));
-    assertThat(home.orders(BETA)).as("its lease is long enough").isEmpty();
+    assertThat(home.orders(BETA)).as("the lease needs no renewal yet").isEmpty();
   }
 
   @Test
@@ -114,7 +114,8 @@ class HomeMachineTest {
         .isInstanceOfSatisfying(
             BooksEvent.Requeued.class,
             event -> assertThat(event.proof()).isEqualTo(Proof.LEASE_LAPSED));
-    // Else it could be sent there once more, before the cluster knows that nobody is there.
+    // Otherwise the task could be placed on beta again before the cluster detects that beta is
+    // down.
     assertThat(home.effects).contains(new HomeEffect.QueueChanged(Set.of(BETA.node())));
   }
 
@@ -231,7 +232,8 @@ class HomeMachineTest {
         .singleElement()
         .isInstanceOfSatisfying(
             BooksEvent.Ended.class,
-            event -> assertThat(event.exit().why()).as("for its user").contains("beta"));
+            event ->
+                assertThat(event.exit().why()).as("the reason shown to the user").contains("beta"));
     assertThat(state(number)).isEqualTo(State.LOST);
   }
 
@@ -261,7 +263,7 @@ class HomeMachineTest {
     Image image = HomeSamples.image(1, BETA.node());
     home.report(BETA, guest(number, 1, running()));
     home.place(number, GAMMA, 0);
-    assertThat(state(number)).as("its output is on the way here").isEqualTo(State.WAITING);
+    assertThat(state(number)).as("the output is still in transit").isEqualTo(State.WAITING);
     home.report(BETA, guest(number, 1, left(image)));
     home.place(number, GAMMA, 0);
     assertThat(home.orders(GAMMA))
@@ -352,7 +354,7 @@ class HomeMachineTest {
         .contains(new Order.MoveAborted(id(number), 1, 1, "gamma was restarted"));
     home.report(BETA, guest(number, 1, asks(1, GAMMA, null)));
     assertThat(home.orders(BETA))
-        .as("said again, not decided again")
+        .as("the earlier decision is resent")
         .contains(new Order.MoveAborted(id(number), 1, 1, "gamma was restarted"));
   }
 
@@ -397,7 +399,9 @@ class HomeMachineTest {
     home.place(number, BETA, 0);
     home.report(BETA, guest(number, 1, running()));
     home.run(new BooksCommand.Retry(number, null, false));
-    assertThat(home.element(number, 0).cancelled()).as("nobody asked for that").isFalse();
+    assertThat(home.element(number, 0).cancelled())
+        .as("a plain retry does not stop a running task")
+        .isFalse();
     home.run(new BooksCommand.Retry(number, null, false, true));
     assertThat(home.orders(BETA)).anyMatch(Order.Stop.class::isInstance);
     home.restart();
@@ -448,7 +452,7 @@ class HomeMachineTest {
     home.report(BETA, guest(number, 1, ended(3)));
     assertThat(state(number)).isEqualTo(State.WAITING);
     home.report(BETA, guest(number, 1, ended(3)));
-    assertThat(state(number)).as("the same end is not counted twice").isEqualTo(State.WAITING);
+    assertThat(state(number)).as("the same exit is not counted twice").isEqualTo(State.WAITING);
     home.millis += BooksLimits.USUAL.retry().pauseMillis();
     home.run(new BooksCommand.Tick());
     home.place(number, BETA, 0);
@@ -470,7 +474,7 @@ class HomeMachineTest {
         BETA, guest(number, 1, new GuestState.Refused(RefusalCode.NO_COMMAND, "not found")));
     assertThat(home.machine.view().heads(1, java.util.Map.of(), home.now()).get(0).avoid())
         .containsExactly(BETA.node());
-    assertThat(home.element(number, 0).restarts()).as("it never ran").isZero();
+    assertThat(home.element(number, 0).restarts()).as("the task never ran").isZero();
     assertThat(home.element(number, 0).attempts()).isEmpty();
     home.run(new BooksCommand.NoHostLeft(number, java.util.Set.of(BETA.node(), GAMMA.node())));
     assertThat(state(number)).isEqualTo(State.WAITING);

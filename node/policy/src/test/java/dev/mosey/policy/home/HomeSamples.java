@@ -16,9 +16,8 @@ import dev.mosey.protocol.job.Staging;
 import java.util.Arrays;
 import java.util.List;
 
-/** Jobs, hosts and images for tests. */
+/** Builds job specs for tests, and provides sample hosts and images. */
 public final class HomeSamples {
-  /** The home. */
   public static final NodeName HOME = NodeName.of("alpha");
 
   /** Two hosts in their first sessions. */
@@ -79,7 +78,7 @@ public final class HomeSamples {
     return this;
   }
 
-  /** It asks for so many times as much memory each time it is run again. */
+  /** Sets the factor by which the memory request grows with each retry. */
   public HomeSamples retryMemory(double value) {
     retryMemory = value;
     return this;
@@ -130,19 +129,24 @@ public final class HomeSamples {
     return this;
   }
 
-  /** Somebody is at the other end of its streams while it waits for its turn. */
+  /**
+   * Makes the job attached: a client is connected to its standard streams, even while the job is
+   * pending.
+   */
   public HomeSamples attached() {
     attached = new Attached(false, null, null, null, null);
     return this;
   }
 
-  /** Its output is copied there. */
+  /** Sets the file to which standard output is copied. */
   public HomeSamples stdoutFile(String value) {
     stdoutFile = value;
     return this;
   }
 
-  /** Each kind of input: lines, environment, standard input, jar, script and files. */
+  /**
+   * Sets the input blobs in this order: lines, environment, standard input, jar, script and files.
+   */
   public HomeSamples inputs(Blob... value) {
     inputs = Arrays.copyOf(value, inputs.length);
     return this;
@@ -186,7 +190,7 @@ public final class HomeSamples {
         retryMemory);
   }
 
-  /** An image that is told apart by this number. */
+  /** Returns an image on the given node. Different numbers give different images. */
   public static Image image(int number, NodeName at) {
     return new Image(
         new Blob("%064x".formatted(number), 100), "directory/1", at, number, 0, number);

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A host on which everything fails is left out, and let back in by a probe or by hand. */
+/**
+ * A host on which tasks keep failing is excluded until a probe task succeeds or an operator
+ * readmits it.
+ */
 class HostCircuitBreakerTest {
   private static final HostCircuitBreaker.Rules RULES = BooksLimits.USUAL.trust();
 
@@ -36,7 +39,9 @@ class HostCircuitBreakerTest {
     return !reply.taken().isEmpty();
   }
 
-  /** A job of its own runs there and ends so. */
+  /**
+   * Submits a job, places it on the host and reports the given final state. Returns the job number.
+   */
   private long runs(HostId host, GuestState end) {
     long number = home.submit(HomeSamples.job().spec());
     assertThat(placedAt(host, number)).isTrue();
@@ -146,7 +151,7 @@ class HostCircuitBreakerTest {
       home.place(array, BETA, i);
       home.report(BETA, guest(array, i, 1, ended(1)));
     }
-    assertThat(isClosed()).as("one job may fail for reasons of its own").isFalse();
+    assertThat(isClosed()).as("the job itself may be faulty").isFalse();
     home.place(array, GAMMA, 9);
     home.report(GAMMA, guest(array, 9, 1, ended(0)));
     assertThat(isClosed()).isTrue();
@@ -197,7 +202,7 @@ class HostCircuitBreakerTest {
     assertThat(home.effects).contains(new HomeEffect.QueueChanged());
     assertThat(isClosed()).isFalse();
     long probe = probes();
-    assertThat(isClosed()).as("while the probe is under way").isTrue();
+    assertThat(isClosed()).as("while the probe is running").isTrue();
     home.report(BETA, guest(probe, 1, 1, ended(0)));
     assertThat(isClosed()).isFalse();
     assertThat(home.machine.view().leftOut()).isEmpty();
@@ -224,7 +229,7 @@ class HostCircuitBreakerTest {
     for (int i = 0; i < 10; i++) {
       home.millis += pause - 1;
       home.report(GAMMA);
-      assertThat(isClosed()).as("probe %d, a moment before", i).isTrue();
+      assertThat(isClosed()).as("just before probe %d", i).isTrue();
       home.millis += 1;
       assertThat(isClosed()).as("probe %d", i).isFalse();
       runs(BETA, ended(1));
@@ -253,6 +258,6 @@ class HostCircuitBreakerTest {
     assertThat(home.effects)
         .contains(new HomeEffect.TrustChanged(Map.of()), new HomeEffect.QueueChanged());
     failsThere(RULES.after() - 1);
-    assertThat(isClosed()).as("counted from the beginning").isFalse();
+    assertThat(isClosed()).as("the failure count was reset").isFalse();
   }
 }

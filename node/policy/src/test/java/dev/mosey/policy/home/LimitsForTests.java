@@ -4,13 +4,11 @@ import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Map;
 
-/** The usual limits, but for what a test is about. */
+/** Creates {@link BooksLimits} with selected defaults overridden. */
 final class LimitsForTests {
   private LimitsForTests() {}
 
-  /**
-   * With these values in the place of the usual ones, by the names that {@link BooksLimits} has.
-   */
+  /** Returns the default limits with the given overrides, keyed by record component name. */
   static BooksLimits with(Map<String, ?> others) {
     RecordComponent[] components = BooksLimits.class.getRecordComponents();
     try {
@@ -24,7 +22,7 @@ final class LimitsForTests {
           Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
       return BooksLimits.class.getDeclaredConstructor(types).newInstance(values);
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("no such limits", e);
+      throw new LinkageError("cannot construct BooksLimits", e);
     }
   }
 }

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What its home can't read any more starts nothing: the job ends, and says what is lost. */
+/**
+ * If the home can no longer read an input of a job, the pending tasks fail with a reason that names
+ * the input.
+ */
 class LostInputsPolicyTest {
   private static final Blob[] INPUTS =
       IntStream.range(0, 6)
@@ -60,7 +63,7 @@ class LostInputsPolicyTest {
     List<Blob> ofHosts = List.of(INPUTS).subList(1, 6);
     assertThat(home.effects.stream().filter(HomeEffect.CheckInputs.class::isInstance))
         .containsExactly(new HomeEffect.CheckInputs(number, ofHosts));
-    assertThat(ending(1)).as("it may be sound").isNull();
+    assertThat(ending(1)).as("the inputs may be intact").isNull();
   }
 
   @ParameterizedTest
@@ -96,7 +99,7 @@ class LostInputsPolicyTest {
     assertThat(ending(1).outcome()).isEqualTo(Outcome.DONE);
   }
 
-  /** A home that can't fill in an order says so each time. */
+  /** The home reports the loss again each time that it fails to build an order. */
   @Test
   void hostsAreToldAtOnceAndNotAgainForWhatIsKnown() {
     home.place(number, BETA, 0);

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** For how much memory tasks ask the second time, and when others have shown what they need. */
+/** Tests the memory request of a retry, and the estimate derived from earlier tasks of an array. */
 class MemoryRequestsTest {
   private static final long MIB = 1 << 20;
 
@@ -33,7 +33,7 @@ class MemoryRequestsTest {
     return new GuestState.Ended(exit, OutputEnds.NONE, 1, 2);
   }
 
-  /** What a host is told of each job that it is to start. */
+  /** Returns the largest memory request in the last start orders, or -1 if there were none. */
   private double megabytesOrdered() {
     return home.effects.stream()
         .filter(HomeEffect.SendOrders.class::isInstance)

@@ -12,7 +12,10 @@ import dev.mosey.protocol.id.HostId;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A machine is cut off, and another one, or a copy of it, takes its name before its lease ends. */
+/**
+ * A machine becomes unreachable, and another machine or a clone takes its node name before the
+ * lease expires.
+ */
 class NamesakeTest {
   private static final HostId LATER = new HostId(BETA.node(), BETA.session() + 7);
   private static final String FIRST = "first";

@@ -15,13 +15,19 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A host speaks, and does not take what was placed there: its orders get lost, or it is broken. */
+/**
+ * A host keeps reporting but never accepts a placed task, because the orders are lost or the host
+ * is faulty.
+ */
 class NotTakenTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
   private final long number = home.submit(HomeSamples.job().spec());
   private long startedAt;
 
-  /** Says for so long, each second, that it has nothing; what came of the last time. */
+  /**
+   * Sends an empty report every second until one produces events or the time is up. Returns those
+   * events.
+   */
   private List<BooksEvent> speaks(long millis) {
     List<BooksEvent> events = List.of();
     for (long passed = 0; passed < millis && events.isEmpty(); passed += 1_000) {
@@ -56,7 +62,7 @@ class NotTakenTest {
   void whoTakesItLateKeepsIt() {
     home.place(number, BETA, 0);
     assertThat(speaks(20_000)).isEmpty();
-    assertThat(home.orders(BETA)).as("it is told no more").isEmpty();
+    assertThat(home.orders(BETA)).as("the start order is no longer resent").isEmpty();
     assertThat(home.report(BETA, guest(number, 1, running()))).isEmpty();
     assertThat(home.orders(BETA))
         .containsExactly(new Order.Renew(id(number), 1, HomeMachineFixture.LEASE));

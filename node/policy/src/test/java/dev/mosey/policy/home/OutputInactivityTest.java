@@ -29,7 +29,7 @@ class OutputInactivityTest {
   void whoHasWrittenIsSilentSinceThenWhateverItsHostsClockSays() {
     GuestState runs = new GuestState.Running(STARTED, null);
     assertThat(minutes(wrote(runs, 7), 50)).isEqualTo(43);
-    assertThat(minutes(wrote(runs, 7), 16)).as("that is nothing yet").isZero();
+    assertThat(minutes(wrote(runs, 7), 16)).as("below the threshold").isZero();
   }
 
   @Test

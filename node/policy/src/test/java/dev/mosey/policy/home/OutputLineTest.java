@@ -22,8 +22,9 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 /**
- * The output at home is one line: an incarnation that goes on from a checkpoint cuts it back to
- * where that was taken. No incarnation goes on from beyond its end, or the rest would never fit.
+ * An attempt that resumes from a checkpoint truncates the stored output to the checkpoint's offset.
+ * No attempt may resume from an offset beyond the end of that output, because the gap could never
+ * be filled.
  */
 class OutputLineTest {
   private static final int STEPS = 80;
@@ -31,7 +32,7 @@ class OutputLineTest {
   private HomeMachineFixture home = new HomeMachineFixture();
   private long number = home.submit(HomeSamples.job().retries(3).spec());
 
-  /** Bytes at home, and which checkpoints are on their way there. */
+  /** The length of the output stored on the home. */
   private long output;
 
   private final List<Coming> coming = new ArrayList<>();
@@ -51,15 +52,22 @@ class OutputLineTest {
     }
   }
 
-  /** What an incarnation does first, wherever it begins. */
+  /**
+   * Truncates the output to the offset of the task's image, as every attempt does when it starts.
+   */
   private void cut() {
     Image from = element().image();
     long offset = from == null ? 0 : from.stdout();
-    assertThat(offset).as("%s goes on beyond the output", element()).isLessThanOrEqualTo(output);
+    assertThat(offset)
+        .as("%s resumes beyond the end of the output", element())
+        .isLessThanOrEqualTo(output);
     output = offset;
   }
 
-  /** It writes, and packs: all that it has written until then is at home, as the gate ensures. */
+  /**
+   * Writes output and takes a checkpoint. The output gate ensures that the home has all earlier
+   * output.
+   */
   private Image packs(int bytes) {
     output += bytes;
     packed++;
@@ -102,7 +110,10 @@ class OutputLineTest {
     home.run(new BooksCommand.Tick());
   }
 
-  /** Found by chaos, seed 11: the end of such a process could never be told. */
+  /**
+   * Resuming from such a checkpoint would leave a gap in the output, so the exit could never be
+   * recorded.
+   */
   @Test
   void aCheckpointThatArrivesAfterItWasSentBackToTheBeginningIsOfNoUse() {
     begins(BETA);
@@ -115,7 +126,6 @@ class OutputLineTest {
     begins(BETA);
   }
 
-  /** Found by the property below, seed -247528. */
   @Test
   void aCheckpointOfALineThatWasGivenUpIsOfNoUseAlsoWhenTheOutputHasGrownBeyondIt() {
     begins(BETA);

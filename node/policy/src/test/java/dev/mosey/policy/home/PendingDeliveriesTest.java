@@ -11,7 +11,7 @@ import dev.mosey.protocol.job.After;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An end counts when what the task leaves is where its user wants it. */
+/** The home records a task's exit only after the task's output files have been delivered. */
 class PendingDeliveriesTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
   private long first;

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What kills its node is held, and what was merely there is not. */
+/**
+ * A task that appears to crash its hosts is held, but a task that merely ran on a failed host is
+ * not.
+ */
 class PoisonTest {
   private static final HostId DELTA = new HostId(NodeName.of("delta"), 1);
   private static final long FAR_APART = 400_000;
@@ -54,7 +57,7 @@ class PoisonTest {
     home.run(new BooksCommand.Tick());
   }
 
-  /** Runs there until the node is silent for the lease. */
+  /** Runs the jobs on the host, then lets their leases expire. */
   private void dies(HostId host, long... numbers) {
     runs(host, numbers);
     goesSilent();
@@ -176,7 +179,7 @@ class PoisonTest {
   void nodesThatAreLostTogetherHaveACauseOfTheirOwn() {
     long number = home.submit(HomeSamples.job().spec());
     long other = home.submit(HomeSamples.job().spec());
-    // Twice the power of two nodes fails, and each time it was on one of them.
+    // Two power failures take down both nodes, and each time the job runs on one of them.
     runs(BETA, number);
     runs(GAMMA, other);
     goesSilent();
@@ -240,7 +243,7 @@ class PoisonTest {
         .isEqualTo(Map.of(State.HELD, 1, State.WAITING, 2));
     assertThat(job(number).startable()).isEqualTo(2);
     home.run(new BooksCommand.RunNow(number));
-    assertThat(job(number).startable()).as("run releases").isEqualTo(3);
+    assertThat(job(number).startable()).as("RunNow releases the hold").isEqualTo(3);
   }
 
   @Test
@@ -255,7 +258,7 @@ class PoisonTest {
     assertThat(home.element(number, 0).losses())
         .extracting(TaskState.Loss::node)
         .containsExactly(GAMMA.node());
-    assertThat(home.report(BETA, guest(number, 1, left))).as("it is said once").isEmpty();
+    assertThat(home.report(BETA, guest(number, 1, left))).as("recorded only once").isEmpty();
   }
 
   @Test

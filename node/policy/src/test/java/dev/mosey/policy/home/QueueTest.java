@@ -263,10 +263,10 @@ class QueueTest {
         .singleElement()
         .isInstanceOfSatisfying(Order.Start.class, start -> assertThat(start.now()).isTrue());
     home.place(second, BETA, 0);
-    assertThat(startNow(home)).as("two of ann's run").containsExactly(other);
+    assertThat(startNow(home)).as("two of ann's jobs are running").containsExactly(other);
     home.run(new BooksCommand.Prioritise(third, 0));
     home.restart();
-    assertThat(startNow(home)).as("the same is known after a restart").containsExactly(other);
+    assertThat(startNow(home)).as("unchanged after a restart").containsExactly(other);
 
     home.report(BETA, guest(first, 1, ended(0)), guest(second, 1, running()));
     assertThat(startNow(home)).containsExactly(third, other);
@@ -276,10 +276,10 @@ class QueueTest {
   void whatFoundRoomByItselfCountsForItsUser() {
     HomeMachineFixture home = startingNow(0, 2);
     long array = home.submit(of("ann").array("1-3").spec());
-    assertThat(startNow(home)).as("three are more than the first two").isEmpty();
+    assertThat(startNow(home)).as("three tasks exceed the limit of two").isEmpty();
     home.place(array, BETA, 0);
     long next = home.submit(of("ann").spec());
-    assertThat(startNow(home)).as("the array does not stand in its way").containsExactly(next);
+    assertThat(startNow(home)).as("the array does not block the next job").containsExactly(next);
     home.submit(of("ann").spec());
     assertThat(startNow(home)).containsExactly(next);
   }

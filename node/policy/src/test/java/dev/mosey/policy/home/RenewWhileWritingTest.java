@@ -15,7 +15,7 @@ import dev.mosey.protocol.wire.Report.GuestState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The disk of a home takes its time, and its hosts report as ever. */
+/** Tests lease renewal while the home waits for a slow journal write. */
 class RenewWhileWritingTest {
   private final HomeMachineFixture home = new HomeMachineFixture();
   private final long number = home.submit(HomeSamples.job().spec());
@@ -26,7 +26,7 @@ class RenewWhileWritingTest {
     home.report(BETA, guest(number, 1, running()));
   }
 
-  /** This turn is not written yet. */
+  /** Processes a batch whose events are treated as not yet durable. */
   private List<BooksEvent> writes(BooksCommand... commands) {
     return home.machine.turn(List.of(commands), home.now()).events();
   }
@@ -83,7 +83,7 @@ class RenewWhileWritingTest {
         .containsExactly(new Order.Renew(id(number), 1, HomeMachineFixture.LEASE));
   }
 
-  /** Its host would start it: a lease is all that it waits for. */
+  /** A lease would make the host start a task that is still preparing. */
   @Test
   void whatIsCancelledGetsNoLeaseBeforeItHasStartedButKeepsItForItsGrace() {
     long second = home.submit(HomeSamples.job().spec());

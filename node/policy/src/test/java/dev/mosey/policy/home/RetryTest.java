@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What failed by itself is tried again after a rest, and elsewhere. */
+/** A failed task is retried after a backoff, preferably on another node. */
 class RetryTest {
   private static final BooksLimits.Retry RULES = BooksLimits.USUAL.retry();
 
@@ -106,7 +106,7 @@ class RetryTest {
     assertThat(head().id().number()).isEqualTo(second);
     assertThat(head().avoid()).containsExactly(BETA.node());
     home.millis += BooksLimits.USUAL.refusalMillis();
-    assertThat(head().avoid()).as("somebody may have added the user").isEmpty();
+    assertThat(head().avoid()).as("the account may have been created since").isEmpty();
   }
 
   @Test
@@ -148,9 +148,11 @@ class RetryTest {
     home.millis += 2 * RULES.pauseMillis();
     assertThat(head().shun()).containsExactlyInAnyOrder(BETA.node(), GAMMA.node());
     home.millis += RULES.elsewhereMillis();
-    assertThat(head().shun()).as("then any node is better than none").isEmpty();
+    assertThat(head().shun()).as("any node is acceptable after the timeout").isEmpty();
     home.run(new BooksCommand.Tick());
-    assertThat(home.effects).as("the scheduler is told").contains(new HomeEffect.QueueChanged());
+    assertThat(home.effects)
+        .as("the scheduler is notified")
+        .contains(new HomeEffect.QueueChanged());
   }
 
   @Test
@@ -167,7 +169,7 @@ class RetryTest {
     assertThat(heads).extracting(QueueHead::tasks).containsExactly(List.of(Run.of(1)), others);
     assertThat(heads).extracting(QueueHead::count).containsExactly(1, 3);
     assertThat(heads)
-        .as("the others wait for no other node")
+        .as("the other tasks avoid no node")
         .extracting(QueueHead::shun)
         .containsExactly(Set.of(BETA.node()), Set.of());
   }

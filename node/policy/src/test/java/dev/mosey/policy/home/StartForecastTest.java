@@ -11,7 +11,7 @@ class StartForecastTest {
   void eachEndLetsTheNextOneInAndATimeLimitEndsSooner() {
     StartForecast forecast =
         new StartForecast(List.of(new Running(60, 0), new Running(100, 110), new Running(40, 0)));
-    // They end after 60, 10 and 40; the usual one runs for 110.
+    // The running tasks are expected to finish after 60, 10 and 40. The typical runtime is 110.
     assertThat(forecast.next(1, 0)).isEqualTo(10);
     assertThat(forecast.next(2, 5)).isEqualTo(40);
     assertThat(forecast.next(1, 0)).isEqualTo(50);

@@ -12,7 +12,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A home of a lost one's name, and a host that has served that one. */
+/**
+ * A new home reuses the name of a lost home, and a host still follows the lost home's job records.
+ */
 class StrangerTest {
   private static final BooksId LOST = new BooksId(HOME, "lost", 1, 7);
 
@@ -51,6 +53,6 @@ class StrangerTest {
     assertThat(closed()).contains("mosctl forget " + HOME);
     reports(LOST.forgotten());
     assertThat(closed()).isNull();
-    assertThat(home.orders(BETA)).as("by which it learns of these books").isNotEmpty();
+    assertThat(home.orders(BETA)).as("the orders announce the new job records").isNotEmpty();
   }
 }

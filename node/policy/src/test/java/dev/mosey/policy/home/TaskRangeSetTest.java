@@ -14,7 +14,7 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
 class TaskRangeSetTest {
-  /** One change: a run, added or removed. */
+  /** Adds or removes a range. */
   record Change(boolean adds, Run run) {}
 
   @Provide
@@ -47,7 +47,7 @@ class TaskRangeSetTest {
     BitSet listed = new BitSet();
     int last = -2;
     for (Run run : runs.runs()) {
-      assertThat(run.from()).as("runs are as long as they can be").isGreaterThan(last + 1);
+      assertThat(run.from()).as("adjacent ranges are merged").isGreaterThan(last + 1);
       last = run.to();
       listed.set(run.from(), run.to() + 1);
     }

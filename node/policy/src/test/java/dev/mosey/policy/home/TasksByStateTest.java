@@ -21,7 +21,7 @@ class TasksByStateTest {
   private Map<State, List<Run>> tasks(long number) {
     Job job = home.machine.books().job(number);
     Map<State, TaskRangeSet> tasks = home.machine.view().tasks(job, home.now());
-    // What is counted elsewhere is what is listed here.
+    // The listed tasks must agree with the per-state counts.
     Map<State, Integer> sizes =
         tasks.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().size()));
@@ -34,7 +34,7 @@ class TasksByStateTest {
     return Report.Guest.of(new ProcessId(HomeSamples.HOME, number, index), 1, state);
   }
 
-  /** It waits with its image until somebody lets it go on. */
+  /** Returns the state of a task that was frozen manually and has an image. */
   private static Report.GuestState packed() {
     return new Report.GuestState.Left(
         HomeSamples.image(7, BETA.node()), Report.OutputEnds.NONE, "frozen", false, FrozenBy.HAND);

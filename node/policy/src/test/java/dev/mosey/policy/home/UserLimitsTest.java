@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** What one user may have at once. */
+/** Tests the per-user limits on running tasks, pending tasks, cores and memory. */
 class UserLimitsTest {
   private static final int GB = 1024;
 
@@ -90,7 +90,9 @@ class UserLimitsTest {
     home.place(submit(home, "ann", 1, 3 * GB), BETA, 0);
     long large = submit(home, "ann", 1, 2 * GB);
     submit(home, "ann", 1, 0);
-    assertThat(next(home)).as("who asks for none has no part in it").containsExactly("ann 1");
+    assertThat(next(home))
+        .as("a job without a memory request is unaffected")
+        .containsExactly("ann 1");
     assertThat(why(home, large).reason().text())
         .isEqualTo(
             "the task would exceed a user limit: ann has 3 GB of memory (the limit is 4 GB)");

@@ -11,7 +11,7 @@ class AdmittingTest {
   private static final NodeName HERE = NodeName.of("beta");
   private static final NodeName ELSEWHERE = NodeName.of("alpha");
 
-  @ParameterizedTest(name = "{0}: of its own {1}, of others {2}")
+  @ParameterizedTest(name = "{0}: local {1}, remote {2}")
   @CsvSource({
     "OPEN, true, true",
     "BLOCKED, false, false",

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A process that begins again where it moves to: it is not there twice, not even standing still.
+ * Tests migration by restart. The task must never exist on two hosts at once, even while paused.
  */
 class BeginsAgainTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
@@ -96,7 +96,7 @@ class BeginsAgainTest {
     taken(GAMMA);
     ends(Exit.signal(9));
     order(new Order.MoveAborted(ID, 1, 1, "gamma was restarted"));
-    // Not as left: what is not to run again when its host is lost would be lost.
+    // Reported as Refused, because Left would mark an at-most-once task as lost.
     assertThat(reported())
         .isEqualTo(new GuestState.Refused(RefusalCode.STOPPED, "gamma was restarted"));
   }

@@ -29,7 +29,10 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What of a process is carried before it stands still, and in which order the rest happens. */
+/**
+ * Tests which image is pre-copied before a task is paused, and the order of the later migration
+ * steps.
+ */
 class CarryingTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
 
@@ -131,7 +134,7 @@ class CarryingTest {
     isToMove();
     assertThat(has(HostEffect.SaveBody.class)).isTrue();
     handle(new HostInput.Tick());
-    assertThat(sent(Offer.class)).as("it may be about to come").isNull();
+    assertThat(sent(Offer.class)).as("the checkpoint may still complete").isNull();
     millis += GuestsSettings.USUAL.offerMillis();
     handle(new HostInput.Tick());
     assertThat(sent(Offer.class).base()).isNull();
@@ -158,7 +161,7 @@ class CarryingTest {
     taken();
     assertThat(state()).isInstanceOf(GuestState.Running.class);
     handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, 7));
-    assertThat(sent(TakeImage.class).image()).as("asked again").isEqualTo(image);
+    assertThat(sent(TakeImage.class).image()).as("the request is resent").isEqualTo(image);
     assertThat(state()).isInstanceOf(GuestState.Running.class);
     taken();
     assertThat(state()).isInstanceOf(GuestState.AsksToMove.class);

@@ -23,7 +23,10 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A host tells whether a lease lapsed because it was cut off, or because it stood still. */
+/**
+ * A host reports whether a lease expired because of a network partition or because the host itself
+ * stalled.
+ */
 class CutOffTest {
   private static final long LEASE = 10_000;
   private static final long TICK = 250;
@@ -54,7 +57,7 @@ class CutOffTest {
     }
   }
 
-  /** What its home hears once its body is gone. */
+  /** Simulates the workload's exit and returns the state reported to the home. */
   private GuestState.Left left() {
     handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, millis, true));
     return (GuestState.Left) guests.reported(HOME).getFirst().state();

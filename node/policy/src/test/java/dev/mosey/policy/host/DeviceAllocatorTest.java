@@ -66,7 +66,7 @@ class DeviceAllocatorTest {
     assertThat(take(0.3)).containsExactly("c");
     assertThat(take(0.2)).containsExactly("a");
     assertThat(take(0.7)).containsExactly("c");
-    assertThat(take(1.5)).as("two whole ones").isNull();
+    assertThat(take(1.5)).as("needs two whole devices").isNull();
   }
 
   @Test
@@ -106,7 +106,8 @@ class DeviceAllocatorTest {
     ClockReading later = new ClockReading(1_001_020_000, 1_020_000);
     host.handle(new HostInput.Tick(), later);
     assertThat(host.guest(first, 1).phase()).isEqualTo(Guest.Phase.LEFT);
-    // Its lease has lapsed, but a program that waits for its disk can't be killed.
+    // The lease has expired, but a process in uninterruptible I/O cannot be killed and still holds
+    // the GPU.
     assertThat(start(host, later, 2, second)).isEmpty();
     Exit killed = Exit.signal(9);
     List<HostEffect> then =

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Other books under the name of a home that a host has served. */
+/** Tests how a host treats orders from a new home that reuses the name of a lost home. */
 class ForgottenHomeTest {
   private static final BooksId LOST = new BooksId(HOME, "lost", 1, 7);
   private static final BooksId NEW = new BooksId(HOME, "new", 1, 1);
@@ -42,7 +42,7 @@ class ForgottenHomeTest {
     return new ClockReading(1_000_000_000, 1_000_000);
   }
 
-  /** Whether a start is obeyed. */
+  /** Returns true if the host accepts a start order from the given job records. */
   private boolean obeys(BooksId books) {
     return starts(books, ++seq);
   }
@@ -66,10 +66,10 @@ class ForgottenHomeTest {
     assertThat(obeys(NEW)).isFalse();
     forget();
     assertThat(obeys(NEW)).isTrue();
-    assertThat(obeys(LOST)).as("back from the dead").isFalse();
+    assertThat(obeys(LOST)).as("the lost home reappears").isFalse();
   }
 
-  /** Both count from 1: what the lost home had run would pass for the new one's job. */
+  /** Both homes number jobs from 1, so a task of the lost home could be mistaken for a new job. */
   @Test
   void areObeyedWhenNothingOfTheLostOnesRunsHereAnyMore() {
     guests.handle(new HostInput.ReportDue(HOME), now());

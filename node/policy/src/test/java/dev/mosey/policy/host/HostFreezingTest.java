@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a host does with guests that are to be frozen, saved, or to go on. */
+/** Tests how a host freezes, thaws and checkpoints guests. */
 class HostFreezingTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
   private static final ProcessId OTHER = new ProcessId(HOME, 2, ProcessId.SINGLE);
@@ -81,7 +81,9 @@ class HostFreezingTest {
     order(new Order.Freeze(ID, 1, true));
     assertThat(effects).contains(new HostEffect.PauseBody(ID, 1));
     order(new Order.Freeze(ID, 1, true));
-    assertThat(effects).as("asked once").doesNotContain(new HostEffect.PauseBody(ID, 1));
+    assertThat(effects)
+        .as("the pause is requested only once")
+        .doesNotContain(new HostEffect.PauseBody(ID, 1));
     paused(IMAGE);
     assertThat(guests.freeSlots()).isEqualTo(2);
     assertThat(effects).anyMatch(HostEffect.SpoolPut.class::isInstance);
@@ -97,7 +99,7 @@ class HostFreezingTest {
     paused(null);
     assertThat(phase()).isEqualTo(Phase.FROZEN);
     assertThat(reported()).isEqualTo(new GuestState.Running(7, null, true));
-    assertThat(guests.freeSlots()).as("it keeps its slot").isEqualTo(1);
+    assertThat(guests.freeSlots()).as("the suspended task keeps its slot").isEqualTo(1);
     order(new Order.Signal(ID, 1, 18, "wake up"));
     assertThat(effects).noneMatch(HostEffect.SignalBody.class::isInstance);
     order(new Order.Freeze(ID, 1, false));
@@ -184,7 +186,9 @@ class HostFreezingTest {
     order(new Order.Signal(OTHER, 1, 9, "end it"));
     assertThat(effects).contains(new HostEffect.SignalBody(OTHER, 1, 9));
     order(new Order.Signal(OTHER, 1, 9, "end it"));
-    assertThat(effects).as("once").noneMatch(HostEffect.SignalBody.class::isInstance);
+    assertThat(effects)
+        .as("delivered only once")
+        .noneMatch(HostEffect.SignalBody.class::isInstance);
   }
 
   @Test
@@ -195,7 +199,7 @@ class HostFreezingTest {
     paused(IMAGE);
     assertThat(reported()).isEqualTo(new GuestState.Running(7, IMAGE));
     order(new Order.Save(ID, 1, "r1"));
-    assertThat(phase()).as("the same wish").isEqualTo(Phase.RUNNING);
+    assertThat(phase()).as("duplicate request").isEqualTo(Phase.RUNNING);
     order(new Order.Save(ID, 1, "r2"));
     assertThat(phase()).isEqualTo(Phase.PAUSING);
   }

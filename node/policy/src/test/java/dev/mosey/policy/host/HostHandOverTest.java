@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A daemon that restarts on purpose, and the next one. */
+/** Tests the handover of guests to the next daemon during a planned restart. */
 class HostHandOverTest {
   private static final HostId BETA = HomeSamples.BETA;
   private static final HostId GAMMA = HomeSamples.GAMMA;
@@ -128,7 +128,7 @@ class HostHandOverTest {
     handle(new HostInput.ImageTakenIn(new ImageTaken(ID, 1, 1, GAMMA, null)));
     handle(new HostInput.HandOver(InterruptionReasons.DAEMON_RESTART));
     handle(new HostInput.BodyEnded(ID, 1, Exit.signal(9), OutputEnds.NONE, 9, true));
-    assertThat(guests.isReadyToHandOver()).as("the next daemon knows nothing of it").isFalse();
+    assertThat(guests.isReadyToHandOver()).as("a pending commit cannot be handed over").isFalse();
     Orders.Order moved = new Orders.Order.Moved(ID, 1, 1);
     handle(new HostInput.OrdersIn(new Orders(BOOKS, 2, BETA, 1, List.of(moved), Map.of())));
     assertThat(guests.isReadyToHandOver()).isTrue();

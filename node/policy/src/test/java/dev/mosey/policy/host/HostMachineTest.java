@@ -74,7 +74,7 @@ class HostMachineTest {
             new Orders(books, seq, to, reportSeq, List.of(orders), Map.of(1L, spec))));
   }
 
-  /** Sends a report: what comes next answers it. */
+  /** Triggers a report. Subsequent orders acknowledge this report. */
   private Report report() {
     handle(new HostInput.ReportDue(HOME));
     Report report = sent(Report.class);
@@ -204,7 +204,9 @@ class HostMachineTest {
     orders(new BooksId(HOME, "another", 1, 9), BETA, 9, stop);
     assertThat(phase(1)).isEqualTo(Phase.STARTING);
     orders(new BooksId(HOME, "store", 1, 2), BETA, 1, stop);
-    assertThat(phase(1)).as("a newer opening counts anew").isEqualTo(Phase.STOPPING);
+    assertThat(phase(1))
+        .as("sequence numbers restart when the job records are reopened")
+        .isEqualTo(Phase.STOPPING);
     orders(BOOKS, BETA, 99, new Order.Drop(ID, 1));
     assertThat(guests.obeyed()).containsExactly(new BooksId(HOME, "store", 1, 2));
   }
@@ -233,7 +235,7 @@ class HostMachineTest {
     runs(1);
     handle(new HostInput.BodyEnded(ID, 1, Exit.code(0), OutputEnds.NONE, 9, false));
     assertThat(reported(1)).isInstanceOf(GuestState.Running.class);
-    assertThat(guests.freeSlots()).as("but its room is free").isEqualTo(2);
+    assertThat(guests.freeSlots()).as("the slot is already free").isEqualTo(2);
     handle(new HostInput.OutputTakenAll(ID, 1));
     assertThat(reported(1)).isInstanceOf(GuestState.Ended.class);
   }
@@ -278,14 +280,16 @@ class HostMachineTest {
     handle(new HostInput.Tick());
     assertThat(has(HostEffect.KillBody.class)).isTrue();
     assertThat(effect(HostEffect.SpoolPut.class).guest().image()).isEqualTo(image);
-    assertThat(reported(1)).as("its body is there").isEqualTo(new GuestState.Running(5, null));
+    assertThat(reported(1))
+        .as("the workload has not exited yet")
+        .isEqualTo(new GuestState.Running(5, null));
     orders(new Order.Stop(ID, 1, 0, "it is not to run here"));
-    assertThat(has(HostEffect.ReportSoon.class)).as("that is no news").isFalse();
+    assertThat(has(HostEffect.ReportSoon.class)).as("nothing new to report").isFalse();
     ends(1, Exit.signal(9));
     assertThat(reported(1)).isInstanceOf(GuestState.Left.class);
     report();
     orders(new Order.Renew(ID, 1, LEASE));
-    assertThat(phase(1)).as("for good").isEqualTo(Phase.LEFT);
+    assertThat(phase(1)).as("the expiry is final").isEqualTo(Phase.LEFT);
   }
 
   @Test
@@ -321,7 +325,7 @@ class HostMachineTest {
     assertThat(effect(HostEffect.MoveOver.class).imageBytes()).isEqualTo(image.blob().bytes());
     assertThat(has(HostEffect.KillBody.class)).isTrue();
     orders(new Order.Drop(ID, 1));
-    assertThat(phase(1)).as("kept while its body may still be there").isEqualTo(Phase.LEFT);
+    assertThat(phase(1)).as("retained until the workload exits").isEqualTo(Phase.LEFT);
     ends(1, Exit.signal(9));
     assertThat(reported(1)).isInstanceOf(GuestState.Left.class);
     orders(new Order.Drop(ID, 1));
@@ -338,7 +342,7 @@ class HostMachineTest {
     assertThat(phase(1)).isEqualTo(Phase.ASKING);
     millis += 1;
     handle(new HostInput.Tick());
-    assertThat(phase(1)).as("its lease is over all the same").isEqualTo(Phase.LEFT);
+    assertThat(phase(1)).as("the lease still expires").isEqualTo(Phase.LEFT);
   }
 
   @Test
@@ -522,7 +526,7 @@ class HostMachineTest {
     assertThat(NodeName.of("beta")).isEqualTo(guests.self().node());
   }
 
-  /** Another actor reads it meanwhile: a map that changed under it ended the daemon. */
+  /** Another actor reads the returned map, so a concurrent modification would crash the daemon. */
   @Test
   void whatWasSaidToBeAcceptedDoesNotChangeAfterwards() {
     Map<?, Long> before = guests.acceptedByHome();

@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Moves from beta to gamma, which has four cores and keeps room for a job that waits. */
+/**
+ * Tests migrations from beta to gamma, which has four cores and a reservation for a pending job.
+ */
 class KeptRoomTest {
   private static final String KEPT = "gamma has reserved its capacity for alpha.9";
 
@@ -65,7 +67,10 @@ class KeptRoomTest {
     handle(gamma, new HostInput.RoomKept(wish));
   }
 
-  /** What gamma answers when this process of beta is to move there; null: it may. */
+  /**
+   * Starts a task on beta and offers it to gamma. Returns the reason for declining, or null if
+   * accepted.
+   */
   private String declined(int job, JobSpec spec, String reason) {
     runs(beta, job, spec);
     ProcessId id = new ProcessId(HOME, job, ProcessId.SINGLE);

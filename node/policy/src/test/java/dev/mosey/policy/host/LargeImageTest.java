@@ -17,7 +17,7 @@ import dev.mosey.protocol.wire.TakeImage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A process of more than a gigabyte on its way to a host that a slow link leads to. */
+/** Tests an incoming migration of more than a gigabyte over a slow link. */
 class LargeImageTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
   private static final long BYTES = 1_200_000_000;
@@ -29,7 +29,9 @@ class LargeImageTest {
     target.handle(input, new ClockReading(millis + 1_000_000_000, millis + 1_000_000));
   }
 
-  /** At 10 MB/s it takes two minutes: with the time of a small one it would never move. */
+  /**
+   * At 10 MB/s the transfer takes two minutes, so it would never finish within the default timeout.
+   */
   @Test
   void findsItsRoomKeptAsLongAsItTakes() {
     Capacity capacity = new Capacity(Resources.of(2, 0), 2);

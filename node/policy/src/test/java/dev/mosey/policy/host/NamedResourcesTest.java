@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a host takes of jobs that ask for something by name. */
+/** Tests a host's admission of jobs that request named resources and labels. */
 class NamedResourcesTest {
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
   private static final JobSpec SPEC =
@@ -52,7 +52,7 @@ class NamedResourcesTest {
         .orElse("");
   }
 
-  /** It is told to start it now, whatever the load. */
+  /** Orders an immediate start, which ignores the load, and returns the resulting guest. */
   private Guest started(int incarnation) {
     Order start = new Order.Start(ID, incarnation, null, 0, 0, null, true);
     BooksId books = new BooksId(HOME, "store", 1, 1);

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a host does with others' processes when the owner of its machine needs that. */
+/** Tests how a host treats guests while the machine's owner is active. */
 class OwnerNeedsTest {
   private static final ProcessId GUEST = new ProcessId(HOME, 1, ProcessId.SINGLE);
   private static final ProcessId OWN = new ProcessId(BETA.node(), 1, ProcessId.SINGLE);
@@ -87,7 +87,7 @@ class OwnerNeedsTest {
     mode(Mode.OPEN, 2);
     start(GUEST);
     handle(new HostInput.OwnerNeeds(true));
-    assertThat(effects).as("its body is about to run").contains(new RestBody(GUEST, 1, true));
+    assertThat(effects).as("the workload is about to start").contains(new RestBody(GUEST, 1, true));
     mode(Mode.IN_USE, 2);
     ProcessId late = new ProcessId(HOME, 2, ProcessId.SINGLE);
     Order order = new Order.Start(late, 1, null, 0, 0, null);

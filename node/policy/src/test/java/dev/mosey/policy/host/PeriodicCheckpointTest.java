@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What saves itself is asked to as often as its user wants. */
+/** Tests that the host requests application checkpoints at the job's configured interval. */
 class PeriodicCheckpointTest {
   private static final long EVERY = 60_000;
   private static final ProcessId ID = new ProcessId(HOME, 1, ProcessId.SINGLE);
@@ -43,7 +43,7 @@ class PeriodicCheckpointTest {
     handle(new HostInput.ReportDue(HOME));
     BooksId books = new BooksId(HOME, "store", 1, 1);
     JobSpec spec = HomeSamples.job().move(move).checkpointEvery(every).spec();
-    // Without end: leases are none of this test's business.
+    // The lease is unbounded, so it cannot expire during the test.
     Order.Start start = new Order.Start(ID, 1, null, 0, 0, null);
     handle(new HostInput.OrdersIn(new Orders(books, 1, BETA, 1, List.of(start), Map.of(1L, spec))));
     handle(new HostInput.BodyStarted(ID, 1, millis));
@@ -65,7 +65,7 @@ class PeriodicCheckpointTest {
     for (int i = 1; i <= 3; i++) {
       assertThat(isAskedAfter(EVERY - 1)).isFalse();
       assertThat(isAskedAfter(1)).isTrue();
-      assertThat(isAskedAfter(1)).as("once").isFalse();
+      assertThat(isAskedAfter(1)).as("requested only once").isFalse();
       Image image = HomeSamples.image(i, BETA.node());
       handle(new HostInput.BodyPaused(ID, 1, image, OutputEnds.NONE, millis));
       assertThat(effects).contains(new HostEffect.ResumeBody(ID, 1));

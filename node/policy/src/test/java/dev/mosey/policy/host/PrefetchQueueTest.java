@@ -22,7 +22,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A host with one slot, whose home sends more than one. */
+/** Tests a host with one slot that receives several tasks at once. */
 class PrefetchQueueTest {
   private static final BooksId BOOKS = new BooksId(HOME, "store", 1, 1);
 
@@ -126,7 +126,7 @@ class PrefetchQueueTest {
     assertThat(guests.ahead()).isEqualTo(150 / 5);
     start(2);
     runs(2, 10_000);
-    assertThat(guests.ahead()).as("after a long one").isZero();
+    assertThat(guests.ahead()).as("after a long task").isZero();
   }
 
   @Test
@@ -141,9 +141,9 @@ class PrefetchQueueTest {
     handle(new HostInput.Tick());
     assertThat(guests.guest(id(3), 1).refusal()).isEqualTo(RefusalCode.FULL);
     assertThat(guests.waitsAhead()).isFalse();
-    assertThat(guests.ahead()).as("those that run are not short").isZero();
+    assertThat(guests.ahead()).as("the running task is not short").isZero();
     runs(2, 5);
-    assertThat(guests.ahead()).as("a short one has ended").isPositive();
+    assertThat(guests.ahead()).as("a short task has finished").isPositive();
   }
 
   @Test
@@ -153,12 +153,12 @@ class PrefetchQueueTest {
     start(2, 3, 4);
     start(true, 4);
     assertThat(phase(3)).isEqualTo(Phase.QUEUED);
-    assertThat(phase(4)).as("waited there").isEqualTo(Phase.STARTING);
+    assertThat(phase(4)).as("was already queued").isEqualTo(Phase.STARTING);
     start(true, 5);
-    assertThat(phase(5)).as("has just come").isEqualTo(Phase.STARTING);
+    assertThat(phase(5)).as("newly arrived").isEqualTo(Phase.STARTING);
     assertThat(guests.freeSlots()).isZero();
     runs(2, 5);
-    assertThat(phase(3)).as("the slots are taken still").isEqualTo(Phase.QUEUED);
+    assertThat(phase(3)).as("the slot is still occupied").isEqualTo(Phase.QUEUED);
     runs(4, 5);
     runs(5, 5);
     assertThat(phase(3)).isEqualTo(Phase.STARTING);

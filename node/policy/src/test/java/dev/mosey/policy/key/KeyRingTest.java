@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** Keys are numbers here: the greater was made later. */
+/** Keys are integers in this test, and a larger key is newer. */
 class KeyRingTest {
   private static final int NODES = 4;
   private static final List<Step> STEPS = List.of(Step.values());
@@ -32,7 +32,9 @@ class KeyRingTest {
     assertThat(both).isEqualTo(ring(1, 1, 2));
     assertThat(both.after(Step.SHOW, 2)).isEqualTo(ring(2, 1, 2));
     assertThat(both.after(Step.SHOW, 2).after(Step.KEEP, 2)).isEqualTo(ring(2));
-    assertThat(ring(1).after(Step.KEEP, 2)).as("who comes late").isEqualTo(ring(2));
+    assertThat(ring(1).after(Step.KEEP, 2))
+        .as("a node that missed the earlier steps")
+        .isEqualTo(ring(2));
   }
 
   @Test
@@ -50,7 +52,9 @@ class KeyRingTest {
     assertThat(KeyRing.begun(List.of(Set.of(2), Set.of(1, 2)))).contains(2);
   }
 
-  /** Who changes the key: has nodes take the steps in any order, but each step whole. */
+  /**
+   * Drives a key rotation. Nodes apply a step in any order, but all of them before the next step.
+   */
   private static final class Driver {
     final int key;
     final List<Integer> left = new ArrayList<>();
@@ -61,7 +65,7 @@ class KeyRingTest {
     }
   }
 
-  /** Some at once, some cut off in the middle, some that end what another began. */
+  /** Rotations run concurrently, are abandoned midway, or complete an abandoned rotation. */
   @Property(seed = "1")
   void everyNodeAcceptsWhatAnyOtherShowsAtEveryMoment(@ForAll long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -94,7 +98,7 @@ class KeyRingTest {
     if (begun.isPresent()) {
       return begun.get();
     }
-    // By another clock it may be older than one that is made elsewhere at this moment.
+    // With clock skew, the new key may be older than a key generated concurrently on another node.
     int key = nodes.getFirst().shown() + 1 + random.nextInt(3);
     while (!made.add(key)) {
       key++;
@@ -102,7 +106,10 @@ class KeyRingTest {
     return key;
   }
 
-  /** Has one node take a step; false when it is done, or refused. */
+  /**
+   * Applies the current step to one node. Returns false if the rotation is complete or was
+   * rejected.
+   */
   private static boolean goesOn(
       Driver driver, List<KeyRing<Integer>> nodes, SplittableRandom random) {
     if (driver.left.isEmpty()) {

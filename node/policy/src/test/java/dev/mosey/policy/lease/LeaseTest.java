@@ -11,8 +11,8 @@ class LeaseTest {
   private static final LeaseRules RULES = new LeaseRules(0.01, 0);
 
   /**
-   * Whatever the rates of the two clocks within the drift, and however long the report was under
-   * way: when the home takes the lease for lapsed, it has lapsed at the host.
+   * When the home considers a lease expired, the lease has also expired on the host, for any
+   * message delay and any clock drift within the bound.
    */
   @Property(seed = "1")
   void theHomeNeverWaitsTooShort(

@@ -57,7 +57,7 @@ class LoadTableTest {
   @Test
   void keepsTheFresherReport() {
     assertThat(table.merge(report("alpha", 5, 42), 0)).isTrue();
-    assertThat(table.merge(report("alpha", 5, 42), 9)).as("the same again").isFalse();
+    assertThat(table.merge(report("alpha", 5, 42), 9)).as("a duplicate").isFalse();
     assertThat(table.merge(report("alpha", 5, 41), 9)).as("an older one").isFalse();
     assertThat(table.merge(report("alpha", 4, 99), 9)).as("an earlier session").isFalse();
     assertThat(table.merge(report("alpha", 5, 43), 9)).isTrue();
@@ -86,7 +86,9 @@ class LoadTableTest {
       table.merge(report("n" + i, 5, 1), 0);
     }
     table.retain(none -> false);
-    assertThat(table.waitingAt(alpha)).as("of more than the table holds").isZero();
+    assertThat(table.waitingAt(alpha))
+        .as("evicted once removed nodes exceed the capacity")
+        .isZero();
   }
 
   @Test
@@ -94,7 +96,9 @@ class LoadTableTest {
     for (int i = 0; i < 4; i++) {
       table.merge(report("n" + i, 1, 1, 100 - i, "open"), 1_000);
     }
-    assertThat(table.merge(report("late", 1, 1, 500, "open"), 1_000)).as("older still").isFalse();
+    assertThat(table.merge(report("late", 1, 1, 500, "open"), 1_000))
+        .as("older than every entry")
+        .isFalse();
     assertThat(table.merge(report("new", 1, 1, 0, "open"), 1_000)).isTrue();
     assertThat(table.size()).isEqualTo(4);
     assertThat(table.get(NodeName.of("n0"), 1_000)).isNull();
@@ -144,7 +148,7 @@ class LoadTableTest {
     assertThatThrownBy(() -> new LoadTable(1, 128)).hasMessageContaining("0-127");
   }
 
-  /** The packed table against the obvious one. */
+  /** Compares the compact table with a plain map. */
   @Property(seed = "1", tries = 300)
   void behavesLikeAMapOfTheFreshest(
       @ForAll @Size(max = 400) List<@IntRange(min = 0, max = 200_000) Integer> steps) {

@@ -30,15 +30,19 @@ class LoadsTest {
     assertThat(MachineShare.cores(8, 0, 1)).isEqualTo(8);
     assertThat(MachineShare.cores(8, 0, 3)).isEqualTo(3);
     assertThat(MachineShare.cores(2, 0, 3)).isEqualTo(1);
-    assertThat(MachineShare.cores(64, 1.5, 3)).as("its own limit is no share").isEqualTo(2);
-    assertThat(MachineShare.cores(4, 9, 1)).as("a limit above the machine is none").isEqualTo(4);
+    assertThat(MachineShare.cores(64, 1.5, 3))
+        .as("a node's own CPU limit is not divided")
+        .isEqualTo(2);
+    assertThat(MachineShare.cores(4, 9, 1))
+        .as("a limit above the core count is ignored")
+        .isEqualTo(4);
   }
 
   @Test
   void bodiesOfSiblingsAreNotForeign() {
     assertThat(MachineShare.foreign(24, 8, 16)).isZero();
     assertThat(MachineShare.foreign(26, 8, 16)).isEqualTo(2);
-    assertThat(MachineShare.foreign(3, 8, 0)).as("bodies that sleep").isZero();
+    assertThat(MachineShare.foreign(3, 8, 0)).as("sleeping workloads").isZero();
     assertThat(MachineShare.foreignLoad(2, 4, 0.5)).isEqualTo(1.0);
   }
 }

@@ -21,6 +21,6 @@ class SmallestValuesTest {
     SmallestValues.first(found, found.length, most);
     assertThat(Arrays.copyOf(found, most)).isEqualTo(Arrays.copyOf(sorted, most));
     Arrays.sort(found);
-    assertThat(found).as("the rest is still there").isEqualTo(sorted);
+    assertThat(found).as("no value is lost").isEqualTo(sorted);
   }
 }

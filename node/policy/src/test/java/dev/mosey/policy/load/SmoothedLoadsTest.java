@@ -42,7 +42,9 @@ class SmoothedLoadsTest {
     assertThat(loads.exported()).isCloseTo(5, within(0.01));
   }
 
-  /** The hysteresis itself: nobody is ever told less than the node believes of itself. */
+  /**
+   * This is the hysteresis: a node never advertises less load than it uses for its own decisions.
+   */
   @Property(seed = "1")
   void neverExportsLessThanItBelievesOfItself(
       @ForAll @Size(max = 50) java.util.List<@DoubleRange(min = 0, max = 100) Double> samples) {

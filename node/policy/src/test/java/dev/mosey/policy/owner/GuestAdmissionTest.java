@@ -54,13 +54,13 @@ class GuestAdmissionTest {
   @Test
   void itsOwnersProgramsCloseItOnlyWhenTheyLast() {
     GuestAdmission door = GuestAdmission.UNKNOWN.look(LIGHT, load(0.2), 0);
-    assertThat(door.isOpen()).as("what is seen first counts at once").isTrue();
+    assertThat(door.isOpen()).as("the first sample applies immediately").isTrue();
     door = door.look(LIGHT, load(0.5), 1_000).look(LIGHT, load(0.5), 5_000);
     assertThat(door.isOpen()).isTrue();
     door = door.look(LIGHT, load(0.5), 6_000);
     assertThat(door.mode()).isEqualTo(Mode.BUSY);
     door = door.look(LIGHT, load(0.35), 7_000).look(LIGHT, load(0.35), 5 * MINUTE);
-    assertThat(door.isOpen()).as("between the marks nothing changes").isFalse();
+    assertThat(door.isOpen()).as("no change between the thresholds").isFalse();
     door = door.look(LIGHT, load(0.2), 6 * MINUTE);
     assertThat(door.isOpen()).isFalse();
     assertThat(door.look(LIGHT, load(0.2), 7 * MINUTE).isOpen()).isTrue();
@@ -76,7 +76,9 @@ class GuestAdmissionTest {
     assertThat(open.sendsAway(QUIET, 90 * MINUTE)).isFalse();
   }
 
-  /** Looking each second, it changes no more often than the longer of its two waits allows. */
+  /**
+   * With one sample per second, admission stays closed for at least a minute, whatever the load.
+   */
   @Property(seed = "1")
   void loadNeverOpensAndClosesItWithinAMinute(
       @ForAll @Size(min = 200, max = 400) List<@DoubleRange(max = 1) Double> loads) {

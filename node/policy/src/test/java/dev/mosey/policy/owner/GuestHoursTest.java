@@ -47,7 +47,10 @@ class GuestHoursTest {
     assertThat(hours.contains(MONDAY.plusDays(4).withHour(5))).as("Friday morning").isFalse();
   }
 
-  /** Where clocks change, what is shown on the wall counts: both hours that are called two. */
+  /**
+   * Guest hours follow the local wall clock, so the hour from 02:00 occurs twice or not at all on
+   * DST changes.
+   */
   @Test
   void whenClocksAreSetBackAnHourComesTwiceAndWhenTheyAreSetForwardNever() {
     GuestHours hours = GuestHours.parse("02:00-03:00");
@@ -86,7 +89,6 @@ class GuestHoursTest {
     assertThat(hours.contains(first.plusMinutes(open))).isFalse();
   }
 
-  /** Whoever joins two lists of hours has the hours of both. */
   @Property(seed = "1")
   void hoursOfAListAreThoseOfItsParts(
       @ForAll DayOfWeek one,

@@ -30,7 +30,9 @@ class PartnersTest {
     assertThat(partners.cluster(BIO)).isEqualTo("bio");
     assertThat(partners.cluster(NodeName.of("gpu"))).isEqualTo("bio");
     assertThat(partners.cluster(NodeName.of("gpu1"))).isEqualTo("main");
-    assertThat(partners.cluster(NodeName.of("bio7"))).as("without its zero").isEqualTo("main");
+    assertThat(partners.cluster(NodeName.of("bio7")))
+        .as("without the leading zero")
+        .isEqualTo("main");
     assertThat(partners.cluster(NodeName.of("bio39"))).isEqualTo("main");
     assertThat(partners.nodes("bio")).isEqualTo("bio01..bio38,gpu");
   }

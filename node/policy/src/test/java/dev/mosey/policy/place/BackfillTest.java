@@ -32,7 +32,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** Whole queues and hosts over time, with the decisions that homes and hosts take as nodes do. */
+/** Simulates queues and hosts over time, using the production placement and reservation logic. */
 class BackfillTest {
   private static final BalancePolicy POLICY = new ThresholdPolicy(Tunes.DEFAULTS);
   private static final long NEVER = -1;
@@ -184,12 +184,13 @@ class BackfillTest {
     return new OfferedCapacity(state, offer.slots(), offer.free(), 0, offer.kept());
   }
 
-  /** Homes and hosts talk until nobody has news. */
+  /** Repeats placement rounds until no assignment or reservation changes. */
   private void settle() {
     boolean news = true;
     while (news) {
       news = false;
-      Collections.shuffle(homes, random); // hosts offer alike to all homes where work waits
+      // Hosts make the same offer to every home with pending work, so the order is random.
+      Collections.shuffle(homes, random);
       for (Home home : homes) {
         news |= place(home);
       }
@@ -213,7 +214,7 @@ class BackfillTest {
       Work work =
           home.queue.stream().filter(w -> w.id.number() == assignment.job()).findFirst().get();
       Host host = hosts.stream().filter(h -> h.id.equals(assignment.host())).findFirst().get();
-      assertThat(host.admits(work)).as("a home places no more than there is room for").isTrue();
+      assertThat(host.admits(work)).as("a home never exceeds a host's capacity").isTrue();
       work.started = now;
       host.running.add(work);
       home.queue.remove(work);
@@ -237,7 +238,9 @@ class BackfillTest {
     return changed || !matches.assignments().isEmpty();
   }
 
-  /** Until the next end; whether there was one. */
+  /**
+   * Places jobs, then advances the clock to the next job exit. Returns false if no job is running.
+   */
   private boolean next() {
     settle();
     Optional<Work> next =
@@ -308,11 +311,13 @@ class BackfillTest {
       assertThat(now).isLessThan(10_000);
     }
     assertThat(List.of(first.started, second.started)).containsOnly(0L);
-    assertThat(third.started).as("the last core is for who has the device next").isEqualTo(50);
+    assertThat(third.started).as("the last core is reserved for the next GPU job").isEqualTo(50);
     assertThat(next.started).isEqualTo(100);
   }
 
-  /** However much small work comes, at however many homes: whoever fits somewhere has its turn. */
+  /**
+   * Every job that fits on some host eventually starts, however many small jobs the homes submit.
+   */
   @Property(seed = "1", tries = 30)
   void nobodyIsPassedForEver(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int count) {
     SplittableRandom draw = new SplittableRandom(seed);
@@ -343,13 +348,13 @@ class BackfillTest {
       if (hosts.stream().noneMatch(host -> host.keeping.first(now).isPresent())) {
         for (Home home : homes) {
           assertThat(home.queue)
-              .as("no room is idle that nobody has kept")
+              .as("no unreserved capacity is idle")
               .noneMatch(work -> hosts.stream().anyMatch(host -> host.admits(work)));
         }
       }
       next();
       waits = step < 60 || large.stream().anyMatch(work -> work.started == NEVER);
     }
-    assertThat(waits).as("the small ones still come").isFalse();
+    assertThat(waits).as("small jobs starve a large job").isFalse();
   }
 }

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * How the host alpha divides its room, and whom it tells. Ann has used least, then Bob, then Cy.
+ * Tests how the host alpha divides its capacity among homes. Ann has the lowest usage, then Bob,
+ * then Cy.
  */
 class HomeFairShareTest {
   private static final NodeName GAMMA = NodeName.of("gamma");
@@ -74,10 +75,12 @@ class HomeFairShareTest {
     assertThat(slots(1, ann, bob)).containsExactly(1, 1);
     Claim served = claim(ALPHA, "bob", 1);
     divide(0, ann, served);
-    assertThat(slots(1, ann, served)).as("nor the next slot").containsExactly(1, 1);
+    assertThat(slots(1, ann, served)).as("the next slot is not held either").containsExactly(1, 1);
     divide(0, ann, served);
     millis += HomeFairShare.AGAIN_MILLIS;
-    assertThat(slots(1, ann, served)).as("later it may have other jobs").containsExactly(1, 0);
+    assertThat(slots(1, ann, served))
+        .as("the home may have other jobs by now")
+        .containsExactly(1, 0);
   }
 
   @Test

@@ -22,7 +22,7 @@ class HostRankingTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
   private static final int TIMES = 1_000;
 
-  /** Eight slots, four cores of speed 1. */
+  /** Returns a node with eight slots and four cores of speed 1. */
   private static NodeState node(
       NodeName name, double load, int running, double foreign, long memoryFreeMb, long ageMillis) {
     return new NodeState(
@@ -47,7 +47,7 @@ class HostRankingTest {
     return node(name, running / 4.0, running, 0, 12_000, ageMillis);
   }
 
-  /** How often each is first. */
+  /** Counts how often each node ranks first over many seeds. */
   private static Map<String, Integer> firsts(NodeState... nodes) {
     Map<String, Integer> firsts = new TreeMap<>();
     for (long seed = 0; seed < TIMES; seed++) {

@@ -9,7 +9,7 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.wire.Invitation;
 import org.junit.jupiter.api.Test;
 
-/** Invitations at the home that holds them. */
+/** Tests how a home tracks the capacity offers that it has received. */
 class InvitationsTest {
   private final HeldOffers credits = new HeldOffers(10_000, 2_000);
 
@@ -24,7 +24,8 @@ class InvitationsTest {
     credits.used(BETA, Resources.of(1, 100), 3, 0);
     assertThat(credits.now(0).get(BETA))
         .isEqualTo(new Credit(new HostId(BETA, 1), 5, Resources.of(5, 500), 0));
-    // The host has accepted two of the three when it counts again: six are free.
+    // The host has accepted two of the three tasks when it sends the next offer, so six slots are
+    // free.
     credits.accept(invitation(1, 2, 42, 6), 100);
     assertThat(credits.now(100).get(BETA).slots()).isEqualTo(5);
     credits.accept(invitation(1, 3, 43, 5), 200);
@@ -42,7 +43,7 @@ class InvitationsTest {
   @Test
   void anInvitationStandsUntilReplacedOrTooOld() {
     assertThat(credits.accept(invitation(1, 5, 0, 8), 0)).isTrue();
-    assertThat(credits.accept(invitation(1, 4, 0, 1), 1)).as("overtaken").isFalse();
+    assertThat(credits.accept(invitation(1, 4, 0, 1), 1)).as("out of order").isFalse();
     assertThat(credits.now(10_000)).containsKey(BETA);
     assertThat(credits.now(10_001)).isEmpty();
   }
@@ -52,9 +53,11 @@ class InvitationsTest {
     credits.accept(invitation(1, 5, 0, 8), 0);
     credits.fellSilent(BETA);
     assertThat(credits.now(1)).isEmpty();
-    assertThat(credits.accept(invitation(1, 4, 0, 8), 2)).as("sent before").isFalse();
+    assertThat(credits.accept(invitation(1, 4, 0, 8), 2))
+        .as("sent before the host became unreachable")
+        .isFalse();
     credits.now(20_000);
-    assertThat(credits.isSilent(BETA)).as("also when that was long ago").isTrue();
+    assertThat(credits.isSilent(BETA)).as("even after the offer has expired").isTrue();
     credits.accept(invitation(1, 6, 0, 8), 20_000);
     assertThat(credits.isSilent(BETA)).isFalse();
     assertThat(credits.now(20_000).get(BETA).slots()).isEqualTo(8);
@@ -75,7 +78,9 @@ class InvitationsTest {
     credits.used(BETA, Resources.NONE, 8, 0);
     assertThat(credits.accept(invitation(2, 1, 0, 8), 1)).isTrue();
     assertThat(credits.now(1).get(BETA).slots()).isEqualTo(8);
-    assertThat(credits.accept(invitation(1, 901, 508, 0), 2)).as("from before").isFalse();
+    assertThat(credits.accept(invitation(1, 901, 508, 0), 2))
+        .as("from the previous session")
+        .isFalse();
     credits.retain(name -> !name.equals(BETA));
     assertThat(credits.now(2)).isEmpty();
   }

@@ -93,7 +93,7 @@ class PendingPlacementsTest {
     QueueHead rest = asked.without(List.of(head), 10).getFirst();
     assertThat(rest.tasks()).containsExactly(new Run(4, 9));
     assertThat(rest.count()).isEqualTo(6);
-    // Written: 0 to 3 are gone. Then 2 was refused by its host and waits again.
+    // The placement of tasks 0 to 3 is committed. Then the host refuses task 2, which is requeued.
     asked.seen(List.of(head(1, head.spec(), Set.of(), new Run(4, 9))));
     QueueHead back = head(1, head.spec(), Set.of(), Run.of(2), new Run(4, 9));
     asked.seen(List.of(back));

@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/** Builders of heads and rooms. */
+/** Factory methods for queue heads and capacity offers. */
 final class PlaceSamples {
   static final NodeName ALPHA = NodeName.of("alpha");
   static final NodeName BETA = NodeName.of("beta");

@@ -144,7 +144,7 @@ class PlacementObstaclesTest {
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 1.0)))))
         .isEqualTo("alpha: " + tooSmall("gpu", 2, 1));
     assertThat(hopeless(gpus, having(busy, Resources.of(Map.of("gpu", 2.0)))))
-        .as("others have them now")
+        .as("the GPUs exist but are in use")
         .isNull();
     JobSpec ssd = asks(Resources.NONE.withLabels(List.of("ssd"), 1));
     assertThat(hopeless(ssd, busy, room("beta", 0, 8)))

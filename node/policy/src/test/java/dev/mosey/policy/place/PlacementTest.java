@@ -126,14 +126,14 @@ class PlacementTest {
     assertThat(counts(match(List.of(shunning(BETA)), free, room("gamma", 5, 1))))
         .isEqualTo(Map.of("gamma", 1));
     assertThat(match(List.of(shunning(BETA)), free, room("gamma", 5, 0)).assignments())
-        .as("gamma is full, and will not stay so")
+        .as("gamma is only temporarily full")
         .isEmpty();
     assertThat(counts(match(List.of(shunning(BETA)), free)))
-        .as("there is no other")
+        .as("no other node exists")
         .isEqualTo(Map.of("beta", 1));
     NodeName gamma = NodeName.of("gamma");
     assertThat(counts(match(List.of(shunning(BETA, gamma)), free, room("gamma", 5, 1))))
-        .as("it failed on all")
+        .as("the task failed on every node")
         .isEqualTo(Map.of("beta", 1));
   }
 
@@ -154,7 +154,7 @@ class PlacementTest {
         .isEqualTo(Map.of("alpha", 1));
     QueueHead urgent = new QueueHead(head.id(), head.spec(), head.tasks(), 1, 0, 0, 0, Set.of());
     assertThat(match(List.of(urgent), room("alpha", 5, 0)).assignments())
-        .as("urgent only")
+        .as("priority 0 alone still needs capacity")
         .isEmpty();
     QueueHead all = head(2, 10);
     QueueHead allNow = new QueueHead(all.id(), all.spec(), all.tasks(), 10, 0, -1, 0, Set.of());
@@ -262,7 +262,7 @@ class PlacementTest {
       assertThat(taken.getOrDefault(name, 0)).isLessThanOrEqualTo(room.slots());
       assertThat(used.getOrDefault(name, Resources.NONE).fits(room.free())).isTrue();
     }
-    // And nothing waits that would still fit.
+    // No blocked job would still fit on any node.
     for (QueueHead head : matches.blocked()) {
       for (OfferedCapacity room : rooms) {
         NodeName name = room.state().name();
@@ -299,7 +299,7 @@ class PlacementTest {
             .flatMap(assignment -> assignment.tasks().stream())
             .flatMap(run -> IntStream.rangeClosed(run.from(), run.to()).boxed())
             .toList();
-    assertThat(positions).as("each once").doesNotHaveDuplicates().hasSize(7);
+    assertThat(positions).as("each task is placed once").doesNotHaveDuplicates().hasSize(7);
   }
 
   @Test
@@ -342,10 +342,10 @@ class PlacementTest {
         .isEqualTo(Map.of("gamma", 1));
     assertThat(match(List.of(needing(kind)), lesser, other).assignments()).isEmpty();
     assertThat(counts(match(List.of(needing(kind, GAMMA)), lesser, other, same)))
-        .as("it has failed there, and no other node could take it")
+        .as("the task failed on the only compatible node")
         .isEqualTo(Map.of("gamma", 1));
     assertThat(counts(match(List.of(needing(kind)), lesser, other, room("delta", 9, 1))))
-        .as("a node that says nothing of its kind is asked")
+        .as("a node of unknown compatibility is tried")
         .isEqualTo(Map.of("delta", 1));
   }
 
@@ -380,7 +380,7 @@ class PlacementTest {
     assertThat(counts(match(List.of(wanting("ssd", 9, Set.of(), 0)), free, busy)))
         .isEqualTo(Map.of("beta", 4));
     assertThat(counts(match(List.of(wanting("ssd", 9, Set.of(), -3)), free, busy)))
-        .as("whatever the load")
+        .as("immediate start")
         .isEqualTo(Map.of("beta", 9));
     assertThat(match(List.of(wanting("gpu", 1, Set.of(), -3)), free, busy).assignments()).isEmpty();
   }

@@ -28,7 +28,7 @@ class ProbeSelectorTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
   private static final Set<NodeName> ALL = Set.of(ALPHA, BETA, GAMMA);
 
-  /** Eight slots, two cores. */
+  /** Returns a node with eight slots and two cores. */
   private static NodeState node(NodeName name, double speed, int running, long ageMillis) {
     return new NodeState(
         new HostId(name, 1),
@@ -67,14 +67,14 @@ class ProbeSelectorTest {
     assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 3_000)))
         .containsExactly(BETA);
     assertThat(whom(POLICY, ALL, 1, 8, node(ALPHA, 1, 0, 0), node(BETA, 2, 1, 300)))
-        .as("fresh news will do")
+        .as("a fresh report is sufficient")
         .isEmpty();
   }
 
   @Test
   void beforeWhatStartsWhateverTheLoadAlsoWhoWasFullIsAsked() {
     NodeState[] full = {node(ALPHA, 1, 8, 0), node(BETA, 1, 8, 100), node(GAMMA, 1, 8, 20)};
-    assertThat(whom(POLICY, ALL, 1, 8, full)).as("nobody has room").isEmpty();
+    assertThat(whom(POLICY, ALL, 1, 8, full)).as("no node has capacity").isEmpty();
     List<NodeName> asked =
         ProbeSelector.whom(
             POLICY,
@@ -86,7 +86,7 @@ class ProbeSelectorTest {
             true,
             8,
             new SplittableRandom(1));
-    assertThat(asked).as("gamma has just said how it is").containsExactly(BETA);
+    assertThat(asked).as("gamma has just reported").containsExactly(BETA);
   }
 
   @Test

@@ -43,16 +43,20 @@ class QueueStallDetectorTest {
   void leavesAloneWhatMovesOnOrHasNoRoom() {
     for (int turn = 0; turn < 30; turn++) {
       long now = turn * 8_000L;
-      assertThat(standstill.look(head(1, turn % 9, 5), now)).as("an array").isFalse();
+      assertThat(standstill.look(head(1, turn % 9, 5), now))
+          .as("the array is progressing")
+          .isFalse();
     }
     for (int turn = 0; turn < 30; turn++) {
       long now = turn * 8_000L;
-      assertThat(standstill.look(head(2, 0, now), now)).as("it has begun").isFalse();
+      assertThat(standstill.look(head(2, 0, now), now))
+          .as("the job was started and requeued")
+          .isFalse();
     }
     for (int turn = 0; turn < 30; turn++) {
       long now = turn * 8_000L;
       QueueHead first = turn % 2 == 0 ? head(3, 0, 5) : null;
-      assertThat(standstill.look(first, now)).as("room now and then").isFalse();
+      assertThat(standstill.look(first, now)).as("capacity is only intermittently free").isFalse();
     }
     assertThat(standstill.millis(new JobId(HomeSamples.HOME, 3), 240_000)).isZero();
   }

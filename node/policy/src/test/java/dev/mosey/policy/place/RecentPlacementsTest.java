@@ -18,7 +18,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Programs that start whatever the load, each when the one before it is over. */
+/**
+ * Tests sequences of immediate starts in which each task finishes before the next one is placed.
+ */
 class RecentPlacementsTest {
   private static final BalancePolicy POLICY = new OpportunityCostPolicy(Tunes.DEFAULTS);
 

@@ -4,48 +4,53 @@ import dev.mosey.protocol.job.Resources;
 import java.util.OptionalInt;
 
 /**
- * A {@link Program}'s way to the outside while one of its methods runs. It is not part of the state
- * and is another object after a move: do not keep it. Not for use from other threads.
+ * Gives a {@link Program} access to its output streams and task information during a call of one of
+ * its methods. Do not store the context: it is not part of the state and is replaced after a
+ * migration. Not thread-safe.
  */
 public interface Context {
-  /** Longest progress that is kept, in characters; what is longer is cut. */
+  /** The maximum length of a progress line, in characters. Longer lines are truncated. */
   int PROGRESS_CHARACTERS_MAX = 200;
 
   /**
-   * Adds to the program's standard output, in UTF-8. It arrives once and in order, whatever the
-   * program moves through. {@code System.out} does the same.
+   * Writes to the program's standard output in UTF-8, like {@code System.out}. Output is delivered
+   * exactly once and in order, even across migrations.
    */
   void print(String text);
 
-  /** {@link #print} with a line feed at the end. */
+  /** Calls {@link #print} with a line feed appended. */
   default void println(String text) {
     print(text + "\n");
   }
 
-  /** Adds to the program's standard error, in UTF-8. {@code System.err} does the same. */
+  /** Writes to the program's standard error in UTF-8, like {@code System.err}. */
   void printError(String text);
 
   /**
-   * Says how far the program is, in one short line, for lists: {@code "41 %, best 17"}. It replaces
-   * the line before; of lines that follow each other quickly, only the newest is shown.
+   * Sets the short progress line that job lists show, such as {@code "41 %, best 17"}. Each line
+   * replaces the previous one, and rapid updates are coalesced.
    */
   void progress(String line);
 
-  /** The id of the process, like {@code alpha.17} or {@code alpha.17.3}; it never changes. */
+  /** Returns the task's id, such as {@code alpha.17} or {@code alpha.17.3}, which never changes. */
   String id();
 
-  /** The index of this task in its array, as the user gave it; empty when the job is no array. */
+  /**
+   * Returns this task's array index as the user specified it, or empty if the job is not an array.
+   */
   OptionalInt task();
 
-  /** The line of {@code --each-line} that this task is for, or null. */
+  /** Returns this task's input line from {@code --each-line}, or null. */
   String entry();
 
-  /** The name of the node where it runs now. */
+  /** Returns the name of the node that currently runs the task. */
   String host();
 
-  /** How often the process was started or has arrived, from 1: growing with every move. */
+  /**
+   * Returns the attempt number, which starts at 1 and increases with every restart and migration.
+   */
   int incarnation();
 
-  /** What was asked for, and is reserved for it: cores, memory and whatever else. */
+  /** Returns the cores, memory and other resources that are reserved for the task. */
   Resources resources();
 }

@@ -3,37 +3,38 @@ package dev.mosey.program;
 import java.util.List;
 
 /**
- * A program that moves while it runs: a function from a state to its next step.
+ * A Java program that can migrate while it runs, written as a function from a state to the next
+ * step.
  *
- * <p>Mosey calls {@link #start} once, and then {@link #step} again and again, each time with the
- * state that the step before returned, until a step says {@link Step.Done}. Between two steps, and
- * only there, the program is nothing but its state: then Mosey may pack the state, carry it to
- * another machine and go on there with the next step; or keep it, so that a lost machine costs only
- * the steps since. Threads, open files, sockets and fields of the program object do not travel.
+ * <p>Mosey calls {@link #start} once, then calls {@link #step} repeatedly with the state from the
+ * previous call until a step returns {@link Step.Done}. Between steps, and only then, Mosey may
+ * serialize the state, either to resume the program on another machine or as a checkpoint that
+ * limits the work lost in a machine failure. Threads, open files, sockets and the fields of the
+ * program object are not preserved.
  *
- * <p><b>The state</b> is a record (or another type that Jackson reads back as it has written it) of
- * primitive values, strings, arrays, lists, maps, and further records. It is written as CBOR, which
- * keeps every bit of {@code long} and {@code double}. Whatever decides how the program goes on
- * belongs in it: a position in a file, a stack of open branches, the state of a random number
- * generator. A moved run then prints and returns exactly what an unmoved run does.
+ * <p><b>State.</b> The state is a record (or another type that Jackson can round-trip) of
+ * primitives, strings, arrays, lists, maps and other records. It is encoded as CBOR, which
+ * preserves {@code long} and {@code double} values exactly. It must contain everything that
+ * determines the rest of the run, such as a file position, a search stack or the state of a random
+ * number generator. A migrated run then has the same output and result as any other.
  *
- * <p><b>A step</b> should be a few milliseconds of work: it can't be interrupted, so its length is
- * how long a request to move must wait. Very short steps cost little (a few dozen nanoseconds
- * each). A step may keep the arrays and collections of the state that it was given and change them
- * in place: nobody else looks at a state while a step runs.
+ * <p><b>Steps.</b> A step should take a few milliseconds. It cannot be interrupted, so a migration
+ * must wait for it to finish. The overhead is a few dozen nanoseconds per step. A step may reuse
+ * the state's arrays and collections and modify them in place, because nothing else accesses the
+ * state during a step.
  *
- * <p><b>What happens once, and what may happen again.</b> Output ({@link Context#print}) reaches
- * the log once and in order however often the program moves. After the loss of a machine the
- * program goes on from its last checkpoint, the log is cut back to it, and the steps after it are
- * done again: other effects on the world, such as files written, happen at least once.
+ * <p><b>Side effects.</b> Output ({@link Context#print}) reaches the log exactly once and in order,
+ * regardless of migrations. After a machine failure, the program resumes from its last checkpoint,
+ * the log is truncated to that point, and later steps are repeated. Other side effects, such as
+ * file writes, therefore happen at least once.
  *
- * <p><b>Ends.</b> {@link Step.Done} ends with its status. What a step throws ends the program with
- * status 1 and its stack trace on standard error.
+ * <p><b>Exit.</b> {@link Step.Done} terminates the program with its status. An exception from a
+ * step terminates it with status 1 and a stack trace on standard error.
  *
- * <p>The class is public, has a public constructor without parameters (which, like its static
- * initialisers, does nothing that can be seen outside: a node to which the program may come has it
- * loaded before), and is named when the job is submitted: {@code mosq submit --jar sum.jar --class
- * example.Sum -- 1000000}. For example:
+ * <p>The class must be public and have a public no-argument constructor. The constructor and static
+ * initialisers must have no external side effects, because potential migration targets load the
+ * class in advance. Name the class when submitting the job: {@code mosq submit --jar sum.jar
+ * --class example.Sum -- 1000000}. For example:
  *
  * <pre>{@code
  * public final class Sum implements Program<Sum.State> {
@@ -61,30 +62,32 @@ import java.util.List;
  * }
  * }</pre>
  *
- * @param <S> the state
+ * @param <S> the type of the state
  */
 public interface Program<S> {
-  /** The class of the state, from which Jackson reads it back; never null. */
+  /** Returns the class as which Jackson deserializes the state; never null. */
   Class<S> stateType();
 
   /**
-   * The first state. Called once in the life of a process: after a move or a recovery the program
-   * goes on with {@link #step}.
+   * Creates the initial state. Not called after a migration or a recovery from a checkpoint, which
+   * resume with {@link #step}.
    *
-   * @param arguments as submitted, with {@code {}} already replaced; never null
-   * @param context the program's way to the outside
-   * @return the state that the first step gets; not null
-   * @throws Exception ends the program with status 1 and the stack trace on standard error
+   * @param arguments the submitted arguments, with {@code {}} placeholders already replaced; never
+   *     null
+   * @param context provides output and task information
+   * @return the state for the first step; must not be null
+   * @throws Exception to exit with status 1 and a stack trace on standard error
    */
   S start(List<String> arguments, Context context) throws Exception;
 
   /**
-   * Does the next bit of work.
+   * Performs the next unit of work.
    *
-   * @param state what {@link #start} or the step before returned, perhaps on another machine
-   * @param context the program's way to the outside
-   * @return what comes next; not null
-   * @throws Exception ends the program with status 1 and the stack trace on standard error
+   * @param state the state from {@link #start} or the previous step, which may have run on another
+   *     machine
+   * @param context provides output and task information
+   * @return the next state or the exit status; must not be null
+   * @throws Exception to exit with status 1 and a stack trace on standard error
    */
   Step<S> step(S state, Context context) throws Exception;
 }

@@ -1,33 +1,33 @@
 package dev.mosey.program;
 
 /**
- * What a step of a {@link Program} leads to.
+ * The result of one step of a {@link Program}: either the next state or an exit status.
  *
- * @param <S> the program's state
+ * @param <S> the type of the program's state
  */
 public sealed interface Step<S> {
-  /** Go on from this state. */
+  /** Returns a result that continues the program from this state. */
   static <S> Step<S> next(S state) {
     return new Next<>(state);
   }
 
-  /** The program has ended well. */
+  /** Returns a result that finishes the program successfully. */
   static <S> Step<S> done() {
     return new Done<>(0);
   }
 
-  /** The program has ended with this exit status, 0 to 255; 0 means well. */
+  /** Returns a result that finishes the program with an exit status from 0 (success) to 255. */
   static <S> Step<S> done(int status) {
     return new Done<>(status);
   }
 
   /**
-   * There is more to do.
+   * The program has more work to do.
    *
-   * @param state from which the next step goes on; not null
+   * @param state the state for the next step; not null
    */
   record Next<S>(S state) implements Step<S> {
-    /** Checks that there is a state. */
+    /** Rejects a null state. */
     public Next {
       if (state == null) {
         throw new IllegalArgumentException(
@@ -37,12 +37,12 @@ public sealed interface Step<S> {
   }
 
   /**
-   * There is nothing more to do.
+   * The program has finished.
    *
-   * @param status exit status, 0 to 255; 0 means that it ended well
+   * @param status the exit status, from 0 (success) to 255
    */
   record Done<S>(int status) implements Step<S> {
-    /** Checks the range. */
+    /** Rejects a status outside the range 0 to 255. */
     public Done {
       if (status < 0 || status > 255) {
         throw new IllegalArgumentException("the exit status must be 0 to 255, not " + status);

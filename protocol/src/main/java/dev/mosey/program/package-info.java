@@ -1,8 +1,8 @@
 /**
- * What a Java program needs in order to run and move under Mosey: three small interfaces. A program
- * implements {@link dev.mosey.program.Program}; everything else follows from its documentation.
+ * The API for Java programs that run and migrate under Mosey. Start with {@link
+ * dev.mosey.program.Program}, the interface that a program implements.
  *
- * <p>This package is public API: what compiles against it goes on compiling and running; methods
- * are only ever added, with defaults.
+ * <p>This package is public API and keeps source and binary compatibility: methods are only ever
+ * added, with default implementations.
  */
 package dev.mosey.program;

@@ -10,40 +10,40 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a worker tells the daemon, on file descriptor 4. A frame is its length, one byte for the
- * kind and its fields. The program's output goes to the usual two streams, its end is the end of
- * the JVM.
+ * A message from a worker to the daemon, sent on file descriptor 4. A frame consists of its length,
+ * a type byte and the fields. The program's output uses stdout and stderr instead, and its exit is
+ * the exit of the JVM.
  */
 public sealed interface FromWorker {
-  /** Longest frame, in bytes: an image inline and a little. */
+  /** The maximum frame size, which fits an inline image and the other fields. */
   int FRAME_BYTES_MAX = 64 * 1024;
 
-  /** The JVM is up, or has read ahead, and waits for its task. */
+  /** The worker has started up or preloaded an image, and is waiting for its task. */
   record Ready() implements FromWorker {}
 
-  /** The program's first step is about to be taken. */
+  /** The program is about to run its first step. */
   record Started() implements FromWorker {}
 
-  /** How far it is, in a line. */
+  /** The program has updated its progress line. */
   record Progress(String line) implements FromWorker {}
 
   /**
-   * The state is packed.
+   * A checkpoint has been written.
    *
-   * @param request the wish that it answers; 0 for a checkpoint taken by itself
-   * @param bytes the image when small, else null
-   * @param path where it is otherwise
-   * @param stdout how much this worker had written to standard output by then, in bytes
-   * @param stderr the same for standard error
-   * @param micros how long packing took
+   * @param request the id of the request, or 0 for a periodic checkpoint
+   * @param bytes the image if it is small enough to inline, otherwise null
+   * @param path the image's file if it is not inline
+   * @param stdout the number of bytes that this worker had written to stdout at the checkpoint
+   * @param stderr the same count for stderr
+   * @param micros the duration of the checkpoint
    */
   record Packed(int request, byte[] bytes, String path, long stdout, long stderr, long micros)
       implements FromWorker {}
 
-  /** The state can't be packed; the program goes on. */
+  /** A checkpoint has failed, and the program keeps running. */
   record NotPacked(int request, String why) implements FromWorker {}
 
-  /** The frame, its length first. */
+  /** Encodes this message as a length-prefixed frame. */
   default byte[] frame() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -81,15 +81,15 @@ public sealed interface FromWorker {
     return frame;
   }
 
-  /** Puts the bytes of the pipe, as they come, together to frames. Not for several threads. */
+  /** Reassembles frames from the bytes read from the pipe. Not thread-safe. */
   final class Assembler {
     private final ByteArrayOutputStream pending = new ByteArrayOutputStream();
 
     /**
-     * Takes what has been read.
+     * Appends newly read bytes.
      *
-     * @return the frames that are complete with it, in order
-     * @throws IOException when this is no worker's talk
+     * @return the messages that these bytes complete, in order
+     * @throws IOException if a frame is malformed
      */
     public List<FromWorker> take(byte[] bytes) throws IOException {
       pending.write(bytes);

@@ -1,18 +1,23 @@
 package dev.mosey.program.worker;
 
-/** A program can't be run, packed or unpacked; the message is one line for its user. */
+/**
+ * Thrown when a program cannot be run, checkpointed or restored. The message is a single line for
+ * the user.
+ */
 public final class ProgramException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final int status;
 
-  /** With the exit status that says so: 126, or 1 for what the program itself did wrong. */
+  /**
+   * Creates an exception with exit status 1 for an error in the program itself, or 126 otherwise.
+   */
   public ProgramException(int status, String line) {
     super(line);
     this.status = status;
   }
 
-  /** The exit status with which the process is to end. */
+  /** Returns the status with which the task should exit. */
   public int status() {
     return status;
   }

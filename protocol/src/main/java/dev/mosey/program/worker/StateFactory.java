@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * CBOR as states are written in it. States may be large, only the memory bounds them; so arrays of
- * bytes are read into their place. Jackson collects them in pieces first, to be safe from lengths
- * that are not true: twice the memory, and most of the time that reading a large state takes. But
- * images are checked before they are read.
+ * The CBOR factory for program states, whose size is limited only by memory. It reads byte arrays
+ * directly into their final buffer. By default Jackson reads them in chunks to guard against false
+ * lengths, which doubles the memory and dominates the restore time; images need no such guard,
+ * because they are verified first.
  */
 final class StateFactory extends CBORFactory {
   private static final long serialVersionUID = 1L;
@@ -54,7 +54,7 @@ final class StateFactory extends CBORFactory {
       System.arraycopy(_inputBuffer, _inputPtr, bytes, 0, here);
       _inputPtr += here;
       while (here < length) {
-        // In pieces: the JDK reads through a buffer of its own that is as large as the wish.
+        // Read in chunks, because the JDK allocates a temporary buffer as large as the request.
         int read = _inputStream.read(bytes, here, Math.min(length - here, PIECE_BYTES));
         if (read < 0) {
           _reportIncompleteBinaryRead(length, here);

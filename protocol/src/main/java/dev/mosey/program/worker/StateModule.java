@@ -11,8 +11,8 @@ import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import java.io.IOException;
 
 /**
- * Refuses what is no data. A thread, a stream or a class loader has getters like any other object,
- * and following them would write half of the JVM.
+ * Rejects JDK objects that are not plain data. Threads, streams and class loaders have getters too,
+ * and following them would serialize much of the JVM.
  */
 final class StateModule extends SimpleModule {
   private static final long serialVersionUID = 1L;

@@ -25,17 +25,16 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * One running program: its code, its state, and how to take a step. The image, format {@value
- * #FORMAT}, is a line that names the format, the name of the class, and the state as CBOR. Not for
- * several threads at once.
+ * Loads one program, holds its state and runs it step by step. An image in format {@value #FORMAT}
+ * consists of the format name, the class name and the state as CBOR. Not thread-safe.
  *
- * @param <S> the program's state
+ * @param <S> the type of the program's state
  */
 public final class Stepper<S> implements AutoCloseable {
-  /** Name and version of the image's format. */
+  /** The name and version of the image format. */
   public static final String FORMAT = "java/1";
 
-  /** An object without a field, in CBOR. */
+  /** The CBOR encoding of an empty object. */
   private static final byte[] EMPTY = {(byte) 0xA0};
 
   private final URLClassLoader loader;
@@ -74,7 +73,7 @@ public final class Stepper<S> implements AutoCloseable {
     }
   }
 
-  /** Made when it is first needed: most programs end before they are packed. */
+  /** Creates the mapper lazily, because most programs finish before their first checkpoint. */
   private ObjectMapper ownMapper() {
     if (mapper == null) {
       mapper = mapper();
@@ -82,22 +81,21 @@ public final class Stepper<S> implements AutoCloseable {
     return mapper;
   }
 
-  /** Whether it is a program of this class. */
   boolean isOf(String name) {
     return className.equals(name);
   }
 
-  /** Makes ready for {@link #resume} and {@link #pack}, which then need not stop to do so. */
+  /** Warms up the state's serializers, to shorten the first {@link #resume} and {@link #pack}. */
   void prepare() {
     try {
       S empty = ownMapper().readValue(new ByteArrayInputStream(EMPTY), program.stateType());
       ownMapper().writeValueAsBytes(empty);
     } catch (IOException | RuntimeException refusesToBeEmpty) {
-      // What reads and writes it has been made by now.
+      // The state type may reject an empty object; the warm-up has still had its effect.
     }
   }
 
-  /** How states are written and read. */
+  /** Creates the mapper that reads and writes states. */
   static ObjectMapper mapper() {
     return new ObjectMapper(new StateFactory())
         .registerModules(new Jdk8Module(), new JavaTimeModule(), new StateModule());
@@ -122,9 +120,9 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /**
-   * Begins from the beginning.
+   * Starts the program from the beginning.
    *
-   * @throws Exception what the program throws
+   * @throws Exception if the program throws
    */
   public void start(List<String> arguments) throws Exception {
     state = program.start(arguments, context);
@@ -134,9 +132,10 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /**
-   * Goes on from an image; leaves the stream open.
+   * Restores the state from an image, leaving the stream open.
    *
-   * @throws ProgramException with status 126 when the image is of another program or can't be read
+   * @throws ProgramException with status 126 if the image belongs to another program or cannot be
+   *     read
    */
   public void resume(InputStream image) throws ProgramException {
     try {
@@ -155,7 +154,7 @@ public final class Stepper<S> implements AutoCloseable {
                 + " and class "
                 + className);
       }
-      // What was read before may be large: there need not be room for both.
+      // Release the old state first, because both may not fit in memory.
       state = null;
       state = ownMapper().readValue(image, program.stateType());
     } catch (IOException e) {
@@ -165,10 +164,10 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /**
-   * Takes one step.
+   * Runs one step.
    *
-   * @return the exit status when that was the last, else empty
-   * @throws Exception what the program throws
+   * @return the exit status if the program has finished, otherwise empty
+   * @throws Exception if the program throws
    */
   public OptionalInt step() throws Exception {
     return switch (program.step(state, context)) {
@@ -183,10 +182,10 @@ public final class Stepper<S> implements AutoCloseable {
   }
 
   /**
-   * Writes the image; leaves the stream open and the state as it was.
+   * Writes a checkpoint image, leaving the stream open and the state unchanged.
    *
-   * @throws ProgramException when the state can't be written
-   * @throws IOException when the stream fails
+   * @throws ProgramException if the state cannot be serialized
+   * @throws IOException if the stream fails
    */
   public void pack(OutputStream image) throws ProgramException, IOException {
     DataOutputStream out = new DataOutputStream(image);
@@ -204,7 +203,7 @@ public final class Stepper<S> implements AutoCloseable {
     out.flush();
   }
 
-  /** The stack trace of what a program threw, as it is printed; it ends where Mosey called. */
+  /** Formats the stack trace of a program's exception, without Mosey's own frames. */
   public static String trace(Throwable thrown) {
     String own = Stepper.class.getPackageName();
     for (Throwable each = thrown; each != null; each = each.getCause()) {
@@ -220,7 +219,7 @@ public final class Stepper<S> implements AutoCloseable {
     return text.toString();
   }
 
-  /** One line, without Jackson's account of where it was. */
+  /** Describes a failure in one line, without Jackson's source location. */
   private static String reason(Throwable failure) {
     String said =
         failure instanceof JsonProcessingException json ? json.getOriginalMessage() : null;
@@ -243,7 +242,7 @@ public final class Stepper<S> implements AutoCloseable {
     try {
       loader.close();
     } catch (IOException ignored) {
-      // Only the jar's file was open; the system takes it back with the process.
+      // Only the jar file is open, and the kernel closes it when the process exits.
     }
   }
 }

@@ -11,22 +11,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a worker is to run.
+ * The task that the daemon assigns to a worker.
  *
- * @param id the process
- * @param task its index in the array, or -1
- * @param entry its line of {@code --each-line}, or null
- * @param host the node
- * @param incarnation which
- * @param resources what is reserved for it
- * @param jar path of the jar
+ * @param id the task's id
+ * @param task the array index, or -1
+ * @param entry the task's line from {@code --each-line}, or null
+ * @param host the name of the node
+ * @param incarnation the attempt number
+ * @param resources the resources reserved for the task
+ * @param jar the path of the jar
  * @param className the program's class
- * @param arguments its arguments
- * @param state path of the image to go on from, or null to start
- * @param scratch path of a directory for large images on their way to the daemon
- * @param checkpointMillis how often to take a checkpoint while running, at most; 0 = never
- * @param lossMillis how long a machine runs on average between two losses: see {@link
- *     CheckpointPace}
+ * @param arguments the program's arguments
+ * @param state the path of the image to resume from, or null to start from the beginning
+ * @param scratch the directory through which large images are passed to the daemon
+ * @param checkpointMillis the minimum interval between periodic checkpoints; 0 disables them
+ * @param lossMillis the mean time between machine failures; see {@link CheckpointPace}
  */
 public record Task(
     String id,
@@ -42,7 +41,7 @@ public record Task(
     String scratch,
     long checkpointMillis,
     long lossMillis) {
-  /** Copies the list. */
+  /** Makes an immutable copy of the arguments. */
   public Task {
     arguments = List.copyOf(arguments);
   }
@@ -102,7 +101,7 @@ public record Task(
         in.readLong());
   }
 
-  /** Any string or null; {@code writeUTF} ends at 64 KiB. */
+  /** Writes a nullable string of any length; {@code writeUTF} is limited to 64 KiB. */
   static void text(DataOutput out, String text) throws IOException {
     if (text == null) {
       out.writeInt(-1);

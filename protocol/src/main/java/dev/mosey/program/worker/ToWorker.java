@@ -6,32 +6,32 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * What the daemon tells a worker, on file descriptor 3. A frame is one byte for the kind and its
- * fields; the end of the pipe ends the worker.
+ * A message from the daemon to a worker, sent on file descriptor 3. A frame consists of a type byte
+ * and the fields. The worker exits when the pipe is closed.
  */
 public sealed interface ToWorker {
-  /** Run this; sent once. */
+  /** Starts the task. Sent once. */
   record Run(Task task) implements ToWorker {}
 
   /**
-   * Before {@link Run}: the task may be to go on from this image, so read it already.
+   * Preloads an image from which the task may resume. Sent before {@link Run}.
    *
-   * @param image path of a file whose content never changes
+   * @param image the path of an immutable file
    */
   record ReadAhead(String image) implements ToWorker {}
 
   /**
-   * Pack the state after the step under way.
+   * Requests a checkpoint after the current step.
    *
-   * @param request number of this wish, from 1, echoed in the answer
-   * @param pause whether to stay paused afterwards, until {@link Continue}
+   * @param request the request id, starting at 1, which the reply echoes
+   * @param pause true to stay paused afterwards, until {@link Continue}
    */
   record Pack(int request, boolean pause) implements ToWorker {}
 
-  /** Go on after a pause; harmless when not paused. */
+  /** Resumes a paused program. Has no effect on a running one. */
   record Continue() implements ToWorker {}
 
-  /** The frame. */
+  /** Encodes this message as a frame. */
   default byte[] bytes() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -58,9 +58,9 @@ public sealed interface ToWorker {
   }
 
   /**
-   * Reads the next frame; blocks.
+   * Blocks until the next frame has been read.
    *
-   * @throws IOException when the pipe has ended or says something else
+   * @throws IOException if the pipe is closed or the frame is malformed
    */
   static ToWorker read(DataInputStream in) throws IOException {
     byte kind = in.readByte();

@@ -15,11 +15,11 @@ import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Loads what starting, packing and going on need before it is needed: some 400 ms of processor time
- * that would else be part of a program's first pause.
+ * Preloads the classes for starting, checkpointing and resuming a program. That takes about 400 ms
+ * of CPU time, which would otherwise add to the downtime of the first migration.
  */
 final class Warming {
-  /** A program that ends sooner is seldom moved. */
+  /** Programs that finish within this delay are rarely migrated. */
   private static final long LATER_NANOS = 1_000_000_000L;
 
   private Warming() {}
@@ -43,7 +43,7 @@ final class Warming {
     rehearse();
   }
 
-  /** What happens between the order to run and the first step. */
+  /** Exercises the code that runs between the run request and the first step. */
   private static void rehearse() throws IOException {
     Task task =
         new Task("a.1", -1, null, "a", 1, Resources.NONE, "", "", List.of(), null, "", 0, 1);
@@ -57,7 +57,7 @@ final class Warming {
     List<Step<?>> unused = List.of(Step.next(OptionalInt.empty()), Step.done());
   }
 
-  /** On a thread of its own, after a while. */
+  /** Runs the warm-up on a background thread after a delay. */
   static void later() {
     Thread thread =
         new Thread(

@@ -20,24 +20,24 @@ import java.util.OptionalInt;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * A JVM that runs one program in steps. It gets its task and wishes on file descriptor 3 ({@link
- * ToWorker}), answers on 4 ({@link FromWorker}), and ends with the program's status. When
- * descriptor 3 ends, the daemon is gone, and the worker with it.
+ * The main class of a JVM that runs one program. It receives its task and requests on file
+ * descriptor 3 ({@link ToWorker}), replies on descriptor 4 ({@link FromWorker}), and exits with the
+ * program's status. EOF on descriptor 3 means that the daemon is gone, and terminates the worker.
  */
 public final class Worker {
-  /** Images up to this size travel in the frame itself. */
+  /** Images up to this size are sent inside the frame rather than as a file. */
   public static final int INLINE_BYTES_MAX = 32 * 1024;
 
-  /** Argument of {@link #main}. */
+  /** The argument of {@link #main} that starts a standby worker, which preloads its program. */
   public static final String IDLE = "idle";
 
-  /** Argument of {@link #main}. */
+  /** The argument of {@link #main} that only loads classes, to build a class data archive. */
   public static final String TRAIN = "train";
 
   private static final int BUFFER_BYTES = 64 * 1024;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** At most so often the daemon hears of progress. */
+  /** The minimum interval between progress messages to the daemon. */
   private static final long PROGRESS_NANOS = 200 * NANOS_PER_MILLI;
 
   private final OutputStream control;
@@ -48,7 +48,7 @@ public final class Worker {
   private Stepper<?> prepared;
   private String preparedJar;
 
-  /** The image from which the prepared program could go on; null = none. */
+  /** The path of the image that the preloaded program has already restored, or null. */
   private String readAhead;
 
   private String saidProgress;
@@ -65,11 +65,11 @@ public final class Worker {
   }
 
   /**
-   * Runs until its program has ended.
+   * Runs the worker until its program finishes.
    *
-   * @param arguments none; or {@value #IDLE}, a jar and a class: a task of it may be long in
-   *     coming, so prepare for it; or {@value #TRAIN}: only load what a worker loads, for an
-   *     archive of classes, and exit
+   * @param arguments empty for a normal worker; {@value #IDLE}, a jar and a class name to preload
+   *     that program while waiting for a task; or {@value #TRAIN} to load the worker's classes for
+   *     a class data archive and exit
    */
   public static void main(String[] arguments) throws IOException {
     String how = arguments.length == 0 ? "" : arguments[0];
@@ -94,13 +94,13 @@ public final class Worker {
     int status = worker.run();
     System.out.flush();
     System.err.flush();
-    // Not exit: no hook of the program may hold up its end.
+    // Halt rather than exit, so that the program's shutdown hooks cannot delay termination.
     Runtime.getRuntime().halt(status);
   }
 
   /**
-   * Loads the program; should that fail, it fails again when it is to run, and is told then. What
-   * its class prints meanwhile is the task's, as if it were loaded when the task comes.
+   * Preloads the program. A failure is ignored, because it recurs and is reported when the task
+   * starts. Output from class initialization is held back and becomes part of the task's output.
    */
   private void prepare(String jar, String className) {
     out.hold();
@@ -142,7 +142,7 @@ public final class Worker {
             readAhead(ahead.image());
             say(new FromWorker.Ready());
           }
-          case ToWorker.Pack ignored -> {} // there is nothing to pack
+          case ToWorker.Pack ignored -> {} // There is no state to checkpoint yet.
           case ToWorker.Continue ignored -> {}
         }
       }
@@ -185,7 +185,10 @@ public final class Worker {
     }
   }
 
-  /** Should it fail, it fails again when it is needed, and is told then. */
+  /**
+   * Restores an image in advance. A failure is ignored, because it recurs and is reported when the
+   * task starts.
+   */
   private void readAhead(String image) {
     if (prepared == null) {
       return;
@@ -199,7 +202,9 @@ public final class Worker {
     }
   }
 
-  /** Does what is wished, between two steps. */
+  /**
+   * Handles the queued requests between two steps, and takes a periodic checkpoint if one is due.
+   */
   private void obey(Stepper<?> stepper) throws IOException, InterruptedException {
     boolean paused = false;
     for (ToWorker wish = wishes.poll();
@@ -208,7 +213,7 @@ public final class Worker {
       switch (wish) {
         case ToWorker.Pack pack -> paused = pack(stepper, pack.request()) && pack.pause();
         case ToWorker.Continue ignored -> paused = false;
-        case ToWorker.Run ignored -> {} // it runs already
+        case ToWorker.Run ignored -> {} // The task is already running.
         case ToWorker.ReadAhead ignored -> {}
       }
     }
@@ -219,7 +224,7 @@ public final class Worker {
 
   private void checkpoint(Stepper<?> stepper) throws IOException {
     long began = System.nanoTime();
-    // The daemon takes the file away: while it has not, one more would only pile up.
+    // Skip this checkpoint if the daemon has not yet collected the previous image.
     if (Files.notExists(imagePath(0))) {
       pack(stepper, 0);
       pace.took(System.nanoTime() - began);
@@ -272,7 +277,7 @@ public final class Worker {
     control.write(message.frame());
   }
 
-  /** What the program sees. */
+  /** The context that is passed to the program. */
   private final class Outside implements Context {
     @Override
     public void print(String text) {
@@ -322,7 +327,7 @@ public final class Worker {
     }
   }
 
-  /** A buffered stream that knows how much was written to it, and can keep it for later. */
+  /** A buffered stream that counts its bytes and can hold output back. */
   private static final class Counted extends OutputStream {
     private final OutputStream to;
     private final byte[] buffer = new byte[8192];
@@ -338,12 +343,12 @@ public final class Worker {
       return total;
     }
 
-    /** Nothing is passed on until {@link #release}. */
+    /** Holds all output back until {@link #release}. */
     synchronized void hold() {
       held = new ByteArrayOutputStream();
     }
 
-    /** What was held is passed on or forgotten, what comes next is passed on. */
+    /** Writes or discards the held output, and stops holding. */
     synchronized void release(boolean kept) throws IOException {
       if (held == null) {
         return;
@@ -400,7 +405,7 @@ public final class Worker {
     }
   }
 
-  /** An image on its way: in memory while it is small, then in a file. */
+  /** Buffers an image in memory, and spills it to a file once it is too large to inline. */
   private static final class Image extends OutputStream {
     private final Path path;
     private ByteArrayOutputStream small = new ByteArrayOutputStream();

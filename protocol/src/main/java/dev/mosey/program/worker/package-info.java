@@ -1,6 +1,6 @@
 /**
- * Runs one {@link dev.mosey.program.Program}: {@link dev.mosey.program.worker.Stepper} is the
- * loop's body, shared by the worker JVM ({@link dev.mosey.program.worker.Worker}) and by the daemon
- * for jars that it trusts. Machinery of Mosey, not for programs.
+ * Runs a {@link dev.mosey.program.Program}. {@link dev.mosey.program.worker.Stepper} executes the
+ * steps, either in a worker JVM ({@link dev.mosey.program.worker.Worker}) or, for trusted jars, in
+ * the daemon. This package is internal to Mosey; programs must not use it.
  */
 package dev.mosey.program.worker;

@@ -4,18 +4,18 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 
 /**
- * A line of the audit log: who has changed something, has read what is another's, or was refused.
+ * An audit log entry, which records a change, a read of another user's data, or a denied request.
  * Field names are stable; fields are only ever added.
  *
- * @param at when
- * @param node that was asked
- * @param user who
- * @param key true where they have shown the cluster's own key, which speaks for anybody
- * @param from the address from which they asked
- * @param request method and path, like {@code POST jobs/alpha.17/cancel}
- * @param job which it is about, or came of it
- * @param status of the answer, as in HTTP
- * @param outcome {@code done}, or why not
+ * @param at the time of the request
+ * @param node the node that received the request
+ * @param user the requesting user
+ * @param key true if the request was authenticated with the cluster key, which may act for any user
+ * @param from the client's address
+ * @param request the method and path, such as {@code POST jobs/alpha.17/cancel}
+ * @param job the job that the request addressed or created
+ * @param status the HTTP status of the response
+ * @param outcome {@code done}, or the reason for the failure
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record AuditView(

@@ -6,28 +6,29 @@ import dev.mosey.protocol.job.Exit;
 import java.time.Instant;
 
 /**
- * Something that happened, as {@code /mosey/v1/events} tells it. Field names are stable; fields are
- * only ever added, and so are kinds. What is absent does not apply.
+ * An event from {@code /mosey/v1/events}. Field names are stable; fields and event types are only
+ * ever added. Fields that do not apply are absent.
  *
- * @param event what: {@code job-submitted}, {@code job-started} (given to a host), {@code
- *     job-moved}, {@code job-requeued} (waits again), {@code job-changed} (held, released, ordered,
- *     cancelled, retried: {@code reason} says which), {@code job-ended}; {@code move} (a line of
- *     the move ledger, failed ones among them); {@code tunes-changed}; {@code node-up}, {@code
- *     node-away}; {@code reread} (events before this one are lost: read the lists again)
- * @param at when
- * @param node who says so: the home of a job, the source of a move
- * @param job the job
- * @param tasks which of its elements, as {@code 1-9,12} or {@code 1-9:2}; absent: all of it
- * @param count how many tasks; 1 for a job of one task
- * @param name of the job, as given at submit
- * @param user whose it is
- * @param state of these tasks from now on, as a job's {@code state} has it; of a move its outcome
- * @param from the host that had it
- * @param to the host that has it now; the node of a {@code node-} event
- * @param incarnation of the process
- * @param exit how it ended
- * @param reason why, in one line
- * @param pauseSeconds how long a moved process stood still
+ * @param event the type: {@code job-submitted}, {@code job-started} (assigned to a host), {@code
+ *     job-moved}, {@code job-requeued}, {@code job-changed} (held, released, reordered, cancelled
+ *     or retried; see {@code reason}), {@code job-ended}, {@code move} (a move ledger entry,
+ *     including failed migrations), {@code tunes-changed}, {@code node-up}, {@code node-away}, or
+ *     {@code reread} (earlier events were lost, so the client must reload its lists)
+ * @param at the time of the event
+ * @param node the reporting node: the job's home, or the source of a migration
+ * @param job the job's id
+ * @param tasks the affected array tasks, such as {@code 1-9,12} or {@code 1-9:2}; absent for the
+ *     whole job
+ * @param count the number of affected tasks; 1 for a single-task job
+ * @param name the job's name
+ * @param user the job's owner
+ * @param state the tasks' new state, as in a job's {@code state}; for a migration, its outcome
+ * @param from the previous host
+ * @param to the new host, or the subject of a {@code node-} event
+ * @param incarnation the task's attempt number
+ * @param exit how the task exited
+ * @param reason a one-line explanation
+ * @param pauseSeconds the downtime of a migration
  * @param cause the code for the {@code reason} of {@code job-requeued}
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -48,7 +49,7 @@ public record EventView(
     String reason,
     Double pauseSeconds,
     Cause cause) {
-  /** The kind of an event that stands for those that are lost. */
+  /** The type of the event that tells a client that it has missed events. */
   public static final String REREAD = "reread";
 
   /** Derives the cause from the text if an older node sent no code. */
@@ -92,19 +93,19 @@ public record EventView(
         null);
   }
 
-  /** Events before this one are lost. */
+  /** Creates the event that reports the loss of earlier events. */
   public static EventView reread(Instant at, String node, String reason) {
     return new EventView(
         REREAD, at, node, null, null, null, null, null, null, null, null, null, null, reason, null);
   }
 
-  /** A node can be reached, or can't any more. */
+  /** Creates an event for a node that became reachable or unreachable. */
   public static EventView node(String event, Instant at, String self, String node) {
     return new EventView(
         event, at, self, null, null, null, null, null, null, null, node, null, null, null, null);
   }
 
-  /** Tunes were changed at that node: which, from what to what. */
+  /** Creates an event for a change of the tunes. {@code changes} lists the old and new values. */
   public static EventView tuned(Instant at, String self, String changes) {
     return new EventView(
         "tunes-changed",
@@ -124,7 +125,7 @@ public record EventView(
         null);
   }
 
-  /** A line of the move ledger. */
+  /** Creates an event from a move ledger entry. */
   public static EventView move(Instant at, String self, MoveView move) {
     return new EventView(
         "move",

@@ -5,41 +5,41 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the nodes of a cluster can do, and what all of them can.
+ * The features of each node and of the cluster as a whole.
  *
- * @param items the nodes that answered
- * @param cluster what every one of them can that lets processes in
- * @param incomplete nodes that did not answer
+ * @param items the nodes that responded
+ * @param cluster the features common to all nodes that accept tasks
+ * @param incomplete the nodes that did not respond
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> incomplete) {
   /**
-   * What one node can do.
+   * The features of one node.
    *
-   * @param node its name
-   * @param version of the program
-   * @param roles {@code home}, {@code host}
-   * @param kinds of programs that it runs: {@code command}, {@code java}; none without the role
-   *     {@code host}
-   * @param supervision {@code native}, or {@code weak}: no compiler was there for the keeper, and
-   *     what detaches itself may outlive its daemon
-   * @param platform operating system and processor, like {@code linux/amd64}
-   * @param cgroup whose limits it obeys: {@code v2}, {@code v1}, absent where there are no control
-   *     groups
-   * @param container whether it runs in one
-   * @param root whether it runs as root
-   * @param store of its home: {@code embedded}, {@code postgresql}; absent without one
-   * @param engines programs that jobs often need, found on its path: where, by name
-   * @param limits in force, by name: slots, processes of a job, bytes and files of a checkpoint,
-   *     bytes kept of a stream of output
-   * @param labels words that jobs can ask for
-   * @param resources what it has in all beside cores and memory, by name
-   * @param live {@code any program moves here}, or why none does that does not save itself
-   * @param liveCure what an administrator types there to change that, where it is known
-   * @param memory who sees to it that commands use no more than they asked for: {@code kernel} (by
-   *     control groups), or {@code watched} (by the daemon, now and then)
-   * @param memoryWhy why it is not the kernel
-   * @param files that it mounts the files of other nodes, or why it cannot and how to fix that
+   * @param node the node's name
+   * @param version its Mosey version
+   * @param roles {@code home}, {@code host} or both
+   * @param kinds the kinds of program that it runs: {@code command}, {@code java}; empty without
+   *     the {@code host} role
+   * @param supervision {@code native}, or {@code weak} if the native keeper could not be compiled,
+   *     in which case detached processes may outlive the daemon
+   * @param platform the operating system and architecture, such as {@code linux/amd64}
+   * @param cgroup the cgroup version, {@code v2} or {@code v1}; absent without cgroups
+   * @param container true if the daemon runs in a container
+   * @param root true if the daemon runs as root
+   * @param store the storage engine, {@code embedded} or {@code postgresql}; absent without the
+   *     {@code home} role
+   * @param engines the paths of commonly needed executables that were found on the node, by name
+   * @param limits the effective limits, by name: slots, processes per job, bytes and files per
+   *     checkpoint, and retained bytes per output stream
+   * @param labels the labels that jobs can require
+   * @param resources the total amount of each resource other than cores and memory
+   * @param live {@code any program moves here}, or the reason why live migration is unavailable
+   * @param liveCure the command with which an administrator can enable live migration, if known
+   * @param memory how memory limits are enforced: {@code kernel} (by cgroups) or {@code watched}
+   *     (the daemon polls)
+   * @param memoryWhy why the kernel cannot enforce memory limits
+   * @param files whether the node can mount other nodes' files and, if not, the reason and the fix
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record OfNode(
@@ -63,7 +63,7 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
       String memoryWhy,
       String files) {
 
-    /** Creates a node that says nothing about mounting files. */
+    /** Creates a view without the {@code files} field. */
     public OfNode(
         String node,
         String version,
@@ -131,12 +131,12 @@ public record FeaturesView(List<OfNode> items, OfCluster cluster, List<String> i
   }
 
   /**
-   * What every node can that lets processes in.
+   * A summary of the nodes that accept tasks.
    *
-   * @param kinds of programs
-   * @param engines names of programs
-   * @param versions of Mosey that run, each once
-   * @param weak nodes whose supervision is weak
+   * @param kinds the kinds of program that all of them run
+   * @param engines the executables that all of them have
+   * @param versions the distinct Mosey versions in use
+   * @param weak the nodes with weak supervision
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record OfCluster(

@@ -10,61 +10,63 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A job or one of its tasks as users see it, in the command line's JSON and over HTTP alike. Field
- * names are stable; fields are only ever added. Absent means not known or not applicable.
+ * A job or task as it appears in the HTTP API and in the commands' JSON output. Field names are
+ * stable; fields are only ever added. An absent field is unknown or does not apply.
  *
- * @param id {@code alpha.17}; an element {@code alpha.17.3}
- * @param job the job it belongs to; equals {@code id} for a whole job
- * @param task the array index of an element
- * @param name as given at submit
- * @param kind {@code command}, {@code java}
- * @param command program and arguments
- * @param state one of {@link State}
- * @param reason why it is in this state, in one line
- * @param user who submitted it
- * @param priority lower = sooner
- * @param resources what one task asks for
- * @param home where its books are
- * @param host where it runs now, or, once it has ended, where it ran last; absent while it waits
- * @param incarnation of the process; for an array absent
- * @param leaseSeconds how long its host may run it without hearing from its home
- * @param submitted when it was taken in
- * @param started when its present or last incarnation was placed
- * @param ended when it ended
- * @param exit how it ended
- * @param restarts how often it was started again after a loss or failure
- * @param cpuSeconds processor time used
- * @param rssBytes resident memory now
- * @param move {@code never restart checkpoint live}
- * @param moves every move so far
- * @param array the indices of an array, as at submit
- * @param tasks number of tasks by state, for a job of several
- * @param progress what the program says of itself
- * @param cwd working directory
- * @param className the class of a java program
- * @param note what its user should know, in one line: a checkpoint failed, it repeated work after
- *     the loss of a host, its output could not be copied, or nobody could be told
- * @param frozen by whom it was frozen: {@code hand}, {@code load}, {@code memory} or {@code owner}
- * @param checkpoint the newest of it that is kept at its home
- * @param where labels that a node must bear to run it
- * @param cantMove why the balancer leaves it where it runs, in one word: {@link #ATTACHED} (its
- *     streams are passed through; this word also while it waits and when it has ended, and of one
- *     that moves all the same, by {@code live}), {@code never} (its job said so), {@code locked},
- *     {@code large} (above the tune {@code cost.image-max})
- * @param files image of the files that it has left behind, while they wait at its home
- * @param notice {@code notify} in JSON: who is still to be told when all of it has ended
- * @param recoverySeconds how long it takes at most until it runs again after its host is lost;
- *     absent when it does not, or is at its home
- * @param after the jobs on whose end it waits, or has waited
- * @param starts while it waits for room: when it will probably start, by how long what runs has run
- * @param out the files that it leaves behind, as patterns
- * @param quietSeconds how long it has written nothing, if that is long: it may hang
- * @param expectedMemoryMb how much memory a task of it will probably use, by those that have ended;
- *     absent when the job says it itself, or when that is little
- * @param timeLimitSeconds after which it is ended; absent: never
- * @param partition that sbatch was told, as it was typed
- * @param attempts where it has run before it went back to the queue, the newest of them
- * @param exports the directories of its home that it sees on hosts that do not share them
+ * @param id such as {@code alpha.17}, or {@code alpha.17.3} for an array task
+ * @param job the job's id, which equals {@code id} for a whole job
+ * @param task the index of an array task
+ * @param name the name given at submission
+ * @param kind {@code command} or {@code java}
+ * @param command the program and its arguments
+ * @param state a {@link State} in lower case
+ * @param reason a one-line explanation of the state
+ * @param user the submitter
+ * @param priority lower values run first
+ * @param resources the resources requested per task
+ * @param home the node that keeps the job's records
+ * @param host the current host, or the last host of a finished task; absent while pending
+ * @param incarnation the attempt number; absent for an array
+ * @param leaseSeconds how long the host may run the task without hearing from the home
+ * @param submitted when the job was accepted
+ * @param started when the latest attempt was placed
+ * @param ended when the job or task finished
+ * @param exit how it exited
+ * @param restarts the number of restarts after a failure or the loss of a host
+ * @param cpuSeconds the CPU time used
+ * @param rssBytes the current resident memory
+ * @param move the migration mode: {@code never}, {@code restart}, {@code checkpoint} or {@code
+ *     live}
+ * @param moves all migrations so far
+ * @param array the array indices as submitted
+ * @param tasks the number of tasks in each state, for a job with several
+ * @param progress the progress line reported by the program
+ * @param cwd the working directory
+ * @param className the class of a Java program
+ * @param note a one-line warning, for example about a failed checkpoint, work repeated after the
+ *     loss of a host, or a failure to copy output or send a notification
+ * @param frozen why the task is frozen: {@code hand} (manually), {@code load}, {@code memory} or
+ *     {@code owner}
+ * @param checkpoint the newest checkpoint stored at the home
+ * @param where the labels that a host must have
+ * @param cantMove why the balancer does not migrate the task: {@code never} (disabled for the job),
+ *     {@code locked}, {@code large} (above the tune {@code cost.image-max}) or {@link #ATTACHED}.
+ *     The last is set for every attached task, even if it is pending, finished or able to migrate
+ *     live
+ * @param files the archive of result files, while the home still stores it
+ * @param notice the completion notification that is still to be sent; {@code notify} in JSON
+ * @param recoverySeconds the maximum time from the loss of the host until the task runs again;
+ *     absent if it would not be restarted or runs on its home
+ * @param after the jobs that this job depends on
+ * @param starts the start time of a pending job, estimated from the elapsed times of running tasks
+ * @param out the patterns of the result files
+ * @param quietSeconds the time since the last output, if long enough to suggest a hang
+ * @param expectedMemoryMb the memory per task, estimated from finished tasks; absent if the job
+ *     requests memory explicitly or the estimate is small
+ * @param timeLimitSeconds the run time after which the task is terminated; absent if unlimited
+ * @param partition the partition exactly as given to sbatch
+ * @param attempts the most recent attempts that ended with a requeue
+ * @param exports the home's directories that are mounted on hosts that do not share them
  * @param cause the code for {@code reason}
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -116,7 +118,7 @@ public record JobView(
     List<Attempt> attempts,
     List<String> exports,
     Cause cause) {
-  /** {@code cantMove} of a program that a client has the streams of, or had. */
+  /** The value of {@code cantMove} for a task whose streams are, or were, attached to a client. */
   public static final String ATTACHED = "attached";
 
   /** The start of {@code reason} for {@link Cause#DEPENDENCY_FAILED}. Prefer {@code cause}. */
@@ -225,22 +227,22 @@ public record JobView(
   }
 
   /**
-   * A checkpoint.
+   * A stored checkpoint.
    *
-   * @param taken when
+   * @param taken when the checkpoint was taken
    * @param bytes its size
    */
   public record Checkpoint(Instant taken, long bytes) {}
 
   /**
-   * A time in which it ran and did not come to its end.
+   * An attempt that ended with the task being requeued.
    *
-   * @param host where it was at last
-   * @param incarnation the number of the attempt, by which its output can be asked for
-   * @param started when it was placed
-   * @param ended when its home knew that it did not run any more
-   * @param reason why it went back to the queue, in one line
-   * @param resumedFrom when the checkpoint was taken from which the next attempt resumed
+   * @param host the attempt's last host
+   * @param incarnation the attempt number, by which its output can be requested
+   * @param started when the attempt was placed
+   * @param ended when the home learned that it had stopped
+   * @param reason why the task was requeued, in one line
+   * @param resumedFrom the time of the checkpoint from which the next attempt resumed
    * @param restarted true if the next attempt started from the beginning
    * @param cause the code for {@code reason}
    */
@@ -278,24 +280,26 @@ public record JobView(
     }
   }
 
-  /** The same with what is left to be done for it after its end, and what went wrong with that. */
+  /**
+   * Returns a copy with a finished job's note, undelivered result files and unsent notification.
+   */
   public JobView left(String line, Blob kept, String untold) {
     return with(line, cantMove, kept, untold, starts);
   }
 
-  /** The same, which can't move for this reason. */
+  /** Returns a copy with the given reason why the task cannot migrate. */
   public JobView fixed(String why) {
     return with(note, why, files, notice, starts);
   }
 
-  /** The same, which will probably start then. */
+  /** Returns a copy with the given estimated start time. */
   public JobView starting(Instant when) {
     return with(note, cantMove, files, notice, when);
   }
 
   /**
-   * What lists show of it, since ten thousand would be long otherwise: no command where it has a
-   * name, and nothing of its past.
+   * Returns a compact copy for long lists. It omits details and history, and also the command if
+   * the job has a name.
    */
   public JobView brief() {
     return new JobView(
@@ -400,46 +404,46 @@ public record JobView(
         cause);
   }
 
-  /** The states of a process, as the {@code state} field has them in lower case. */
+  /** The states of a task. The {@code state} field holds their names in lower case. */
   public enum State {
-    /** In the queue. */
+    /** Pending in the queue. */
     WAITING,
-    /** In the queue until released. */
+    /** Queued, but not eligible to run until released. */
     HELD,
-    /** Given to a host, whose word that it runs is not here yet. */
+    /** Assigned to a host that has not yet confirmed the start. */
     STARTING,
-    /** Running. */
+    /** Running on a host. */
     RUNNING,
-    /** Between two hosts. */
+    /** Migrating between two hosts. */
     MOVING,
-    /** Stopped on purpose. */
+    /** Deliberately suspended until it is thawed. */
     FROZEN,
-    /** Ended with 0. */
+    /** Exited with status 0. */
     DONE,
-    /** Ended otherwise. */
+    /** Finished unsuccessfully. */
     FAILED,
-    /** Ended by the user's wish. */
+    /** Cancelled by a user. */
     CANCELLED,
-    /** Its host was lost, and it must not run twice. */
+    /** The host was lost, and the task must not be run again. */
     LOST,
-    /** Its host or home does not answer. */
+    /** The task's host or home is unreachable. */
     UNKNOWN;
 
     /**
-     * The state of this word.
+     * Parses a state name, ignoring case.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if there is no such state
      */
     public static State of(String word) {
       return valueOf(word.toUpperCase(java.util.Locale.ROOT));
     }
 
-    /** The word in JSON and tables. */
+    /** Returns the lower-case name used in JSON and tables. */
     public String word() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
 
-    /** Whether it will not change any more. */
+    /** True if this is a terminal state. */
     public boolean isEnd() {
       return this == DONE || this == FAILED || this == CANCELLED || this == LOST;
     }

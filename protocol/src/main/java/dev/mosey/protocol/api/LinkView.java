@@ -3,20 +3,20 @@ package dev.mosey.protocol.api;
 import java.time.Instant;
 
 /**
- * What a move from one node to another costs: measured without a move, and learnt from moves. What
- * is not known is absent.
+ * The cost of migrating from one node to another, as measured by a probe and as observed in real
+ * migrations. Unknown values are absent.
  *
- * @param from node
- * @param to node
- * @param roundTripMs of a small message there and back
- * @param startMs from the wish to start a body there until it runs
- * @param writeBytesPerSecond at which an image is kept at {@code from}
- * @param carryBytesPerSecond at which it is fetched, checked and kept at {@code to}
- * @param readBytesPerSecond at which it is read there
- * @param measuredAt when that was
- * @param setupMs of moves beside the way of their images
- * @param moves that this comes from
- * @param movedAt when the newest of them ended
+ * @param from the source node
+ * @param to the target node
+ * @param roundTripMs the round-trip time of a small message
+ * @param startMs the time to start a workload on the target
+ * @param writeBytesPerSecond the rate at which the source stores an image
+ * @param carryBytesPerSecond the rate at which the target fetches, verifies and stores the image
+ * @param readBytesPerSecond the rate at which the target reads the image
+ * @param measuredAt when the probe ran
+ * @param setupMs the overhead of real migrations, excluding the image transfer
+ * @param moves the number of migrations observed
+ * @param movedAt when the latest of them finished
  */
 public record LinkView(
     String from,

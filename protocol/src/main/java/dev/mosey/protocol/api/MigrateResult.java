@@ -3,15 +3,15 @@ package dev.mosey.protocol.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * What came of a move by hand.
+ * The result of a manual migration.
  *
- * @param id the process
- * @param from where it was
- * @param to where it is now, or was to go
- * @param moved whether it went
- * @param pauseSeconds how long it stood still
- * @param message one line for people
- * @param bytes size of what was packed, when that was what was asked for
+ * @param id the task's id
+ * @param from the source node
+ * @param to the actual or intended target node
+ * @param moved true if the task migrated
+ * @param pauseSeconds the downtime
+ * @param message a one-line summary for the user
+ * @param bytes the size of the image, if the request was for a checkpoint
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record MigrateResult(
@@ -22,7 +22,7 @@ public record MigrateResult(
     Double pauseSeconds,
     String message,
     Long bytes) {
-  /** Of a move from one node to another. */
+  /** Creates the result of a migration between two nodes, without an image size. */
   public MigrateResult(
       String id, String from, String to, boolean moved, Double pauseSeconds, String message) {
     this(id, from, to, moved, pauseSeconds, message, null);

@@ -4,19 +4,20 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 
 /**
- * One line of the move ledger: a move, or a change of the tunes.
+ * A move ledger entry, which records a migration or a change of the tunes.
  *
- * @param id the process; absent within the process itself, and of a change of the tunes
- * @param from the source; the node at which tunes were changed
- * @param to the target
- * @param at when the home journalled it, or when it was given up
- * @param pauseSeconds how long the process stood still
- * @param reason {@code balance hand drain expel home lost ...}; {@value #TUNED} for a change of the
- *     tunes
- * @param predictedGainSeconds what the policy expected to win
- * @param realisedGainSeconds what was won, when known
- * @param outcome {@code moved}, or why it was not, in one line; of tunes what changed
- * @param figures what decided: loads, their ages in seconds, cost, threshold; by name
+ * @param id the task's id; absent inside that task's own view and for a change of the tunes
+ * @param from the source node, or the node at which the tunes were changed
+ * @param to the target node
+ * @param at when the home recorded the migration, or when it was abandoned
+ * @param pauseSeconds the downtime
+ * @param reason the trigger: {@code balance}, {@code hand} (manual), {@code drain}, {@code expel},
+ *     {@code home}, {@code lost} and others; {@value #TUNED} for a change of the tunes
+ * @param predictedGainSeconds the time that the balancer expected to save
+ * @param realisedGainSeconds the time actually saved, once known
+ * @param outcome {@code moved} or a one-line reason for the failure; for the tunes, the changes
+ * @param figures the inputs to the decision, by name: loads, their ages in seconds, cost and
+ *     threshold
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record MoveView(
@@ -30,14 +31,14 @@ public record MoveView(
     Double realisedGainSeconds,
     String outcome,
     java.util.Map<String, Double> figures) {
-  /** The reason of a line that tells a change of the tunes. */
+  /** The {@code reason} of an entry that records a change of the tunes. */
   public static final String TUNED = "tunes";
 
   /**
-   * Tunes were changed at a node.
+   * Creates an entry for a change of the tunes.
    *
-   * @param changes which, from what to what
-   * @param version that they have since
+   * @param changes the changed tunes with their old and new values
+   * @param version the version of the tunes after the change
    */
   public static MoveView tuned(String node, Instant at, String changes, long version) {
     return new MoveView(

@@ -6,43 +6,48 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One node as users see it.
+ * A node as it appears in the HTTP API.
  *
- * @param name stable name
- * @param state {@code up}, {@code joining}, {@code leaving}, {@code away} (remembered or
- *     unreachable)
- * @param mode {@code open blocked draining isolated}; {@code full}: its disk has no room; {@code
- *     in-use off-hours busy}: {@code closed} says why
- * @param stay whether its processes stay when the balancer would move them
- * @param ownStay the same of those whose home it is
- * @param load exported load; 1.0 = every core is busy once
- * @param speed relative to the standard core
- * @param cores usable
- * @param slots most processes at once
- * @param running processes now
- * @param memoryTotalMb MiB
- * @param memoryFreeMb MiB
- * @param swapTotalMb MiB of the machine; 0 = none, or not known
- * @param swapFreeMb MiB
- * @param pressure PSI some avg10 in percent, by {@code cpu memory io}; absent what can't be read
- * @param waiting tasks in its home's queue
- * @param ageSeconds how old this information is
- * @param http its HTTP interface
- * @param address of the cluster's transport
- * @param supervision {@code native} or {@code weak: why}
- * @param unread what it could not read of its machine
- * @param books identity of its books
- * @param version of the program
- * @param movesPay whether the moves from here pay, in one line; only of the node that answers
- * @param ages how old what it knows of the others is, seconds, by {@code average maximal}, beside
- *     {@code expected}, the average that the formula of gossip says; only of the node that answers
- * @param leftOut why the home of the node that answers places nothing there: everything fails there
- * @param away since when it has not answered, ISO-8601
- * @param labels words that jobs can ask for: {@code --where}
- * @param resources what it has in all beside cores and memory, by name: {@code --need}
- * @param closed why it takes nothing from other homes now, because of its owner
+ * @param name the node's permanent name
+ * @param state {@code up}, {@code joining}, {@code leaving} or {@code away} (unreachable, or a
+ *     former member)
+ * @param mode {@code open}, {@code blocked}, {@code draining}, {@code isolated}, {@code full} (out
+ *     of disk space), or one of {@code in-use}, {@code off-hours} and {@code busy}, which {@code
+ *     closed} explains
+ * @param stay true if the balancer must not migrate tasks away from this node
+ * @param ownStay the same restriction, but only for tasks whose home is this node
+ * @param load the advertised load; 1.0 means one runnable task per core
+ * @param speed the speed of a core relative to the reference core
+ * @param cores the number of usable cores
+ * @param slots the maximum number of concurrent tasks
+ * @param running the number of running tasks
+ * @param memoryTotalMb the total memory in MiB
+ * @param memoryFreeMb the free memory in MiB
+ * @param swapTotalMb the machine's swap space in MiB; 0 if none or unknown
+ * @param swapFreeMb the free swap space in MiB
+ * @param pressure the PSI "some avg10" percentages for {@code cpu}, {@code memory} and {@code io},
+ *     where readable
+ * @param waiting the number of tasks in this node's queue
+ * @param ageSeconds the age of this information
+ * @param http the URL of the HTTP API
+ * @param address the cluster address
+ * @param supervision {@code native}, or {@code weak:} followed by the reason
+ * @param unread the machine statistics that could not be read
+ * @param books the id of the node's job records
+ * @param version the Mosey version
+ * @param movesPay a one-line summary of whether migrations from this node save time. Only for the
+ *     responding node
+ * @param ages the age in seconds of the node's information about its peers: {@code average}, {@code
+ *     maximal}, and the average {@code expected} from the gossip model. Only for the responding
+ *     node
+ * @param leftOut why the responding node excludes this host after repeated task failures
+ * @param away when the node became unreachable, in ISO-8601
+ * @param labels the labels that jobs can require with {@code --where}
+ * @param resources the total amount of each resource that jobs can request with {@code --need},
+ *     other than cores and memory
+ * @param closed why the machine owner's policy currently rejects guests
  * @param caution the factor by which a migration from this node must exceed the usual gain; above 1
- *     after migrations that did not pay off. Only for the node that answers
+ *     after migrations that did not pay off. Only for the responding node
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record NodeView(
@@ -145,16 +150,16 @@ public record NodeView(
   }
 
   /**
-   * The identity of a node's books. Its numbers are texts: JSON's numbers lose digits in many
-   * programs, and an epoch is compared, never added up.
+   * The id of a node's job records. The numbers are strings, because many JSON parsers lose
+   * precision on large numbers and clients only compare them.
    *
-   * @param home whose they are
-   * @param storeId drawn with the data directory
-   * @param epoch as in {@link BooksId}
-   * @param opening as in {@link BooksId}
+   * @param home the node that owns the records
+   * @param storeId a random id generated with the data directory
+   * @param epoch see {@link BooksId}
+   * @param opening see {@link BooksId}
    */
   public record Books(String home, String storeId, String epoch, String opening) {
-    /** The same in texts; null for null. */
+    /** Converts an id to its API form. Returns null for null. */
     public static Books of(BooksId books) {
       return books == null
           ? null

@@ -1,18 +1,19 @@
 package dev.mosey.protocol.api;
 
 /**
- * A cluster of the pool, as the one of the node that is asked sees it.
+ * A partner cluster as seen from the local cluster, which is that of the responding node.
  *
- * @param name of the cluster
- * @param nodes in it, like {@code bio1..bio38,gpu}; empty for {@code main}, which has all that no
- *     other names
- * @param own whether it is the cluster of the node that is asked
- * @param priority of its jobs on our nodes, lower = better; absent when nothing was said: as ours
- * @param mayGo whether we let our jobs go there
- * @param mayCome whether we let its jobs come here
- * @param theirPriority of our jobs on its nodes; absent when it has said nothing
- * @param goes whether our jobs run there: both allow it
- * @param comes whether its jobs run here: both allow it
+ * @param name the partner's name
+ * @param nodes its nodes, such as {@code bio1..bio38,gpu}; empty for {@code main}, which has all
+ *     otherwise unassigned nodes
+ * @param own true if this is the local cluster
+ * @param priority the priority of the partner's jobs on local nodes, where lower is better; absent
+ *     if unset, which means the same as local jobs
+ * @param mayGo true if the local cluster allows its jobs to run on the partner
+ * @param mayCome true if the local cluster accepts the partner's jobs
+ * @param theirPriority the priority of local jobs on the partner's nodes; absent if unset
+ * @param goes true if both sides allow local jobs to run on the partner
+ * @param comes true if both sides allow the partner's jobs to run locally
  */
 public record PartnerView(
     String name,

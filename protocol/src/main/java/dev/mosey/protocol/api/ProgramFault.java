@@ -3,18 +3,19 @@ package dev.mosey.protocol.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * What a program says went wrong, with {@code -o json}.
+ * An error or warning that a command prints with {@code -o json}.
  *
- * @param code stable word for programs: {@code usage}, {@code refused}, {@code warning}, ...
- * @param message what happened, in one line
- * @param hint what to do, in one line; absent where there is nothing to say
+ * @param code a stable, machine-readable code, such as {@code usage}, {@code refused} or {@code
+ *     warning}
+ * @param message a one-line description
+ * @param hint one line on how to fix the problem, if available
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ProgramFault(String code, String message, String hint) {
   /**
-   * The one value that a program prints when it fails as a whole.
+   * The top-level JSON object that a command prints when it fails entirely.
    *
-   * @param error why
+   * @param error the cause of the failure
    */
   public record Whole(ProgramFault error) {}
 }

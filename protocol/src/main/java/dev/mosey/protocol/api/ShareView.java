@@ -3,14 +3,14 @@ package dev.mosey.protocol.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * What a user has used of late, which decides whose jobs are next among those of equal priority.
+ * A user's recent usage, which determines the fair-share order among jobs of equal priority.
  *
- * @param user who
- * @param usedSeconds core-seconds, counting half after each half-life
- * @param share the part of what all have used, 0 to 1
- * @param running cores that this user's jobs have now
- * @param waiting tasks that wait
- * @param limits what the user may have at once; null = everything
+ * @param user the user name
+ * @param usedSeconds the usage in core-seconds, decayed by the configured half-life
+ * @param share the user's fraction of the total usage, from 0 to 1
+ * @param running the number of cores that the user's tasks currently hold
+ * @param waiting the number of pending tasks
+ * @param limits the user's limits, or null if unlimited
  */
 public record ShareView(
     String user,
@@ -20,12 +20,12 @@ public record ShareView(
     long waiting,
     @JsonInclude(JsonInclude.Include.NON_NULL) Limits limits) {
   /**
-   * What one user may have at once, over all homes; null = no limit.
+   * A user's limits across all homes. A null value means unlimited.
    *
-   * @param running tasks that run
-   * @param waiting tasks that wait
-   * @param cores of what runs
-   * @param memoryMb of what runs, as it asked for it
+   * @param running the maximum number of running tasks
+   * @param waiting the maximum number of pending tasks
+   * @param cores the maximum total cores of running tasks
+   * @param memoryMb the maximum total requested memory of running tasks
    */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Limits(Integer running, Integer waiting, Double cores, Long memoryMb) {}

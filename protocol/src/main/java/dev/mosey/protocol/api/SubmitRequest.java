@@ -9,64 +9,65 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a tool sends to submit: the same names as in {@link JobView}. Everything but {@code command}
- * (or {@code jar} with {@code class_name}) may be absent.
+ * The body of a submit request. Field names match those of {@link JobView}. Only {@code command}
+ * (or {@code jar} with {@code class_name}) is required. Blobs must be uploaded beforehand.
  *
- * @param command program and arguments
- * @param kind {@code command} or {@code java}; absent: java when a jar is given
- * @param name at most 200 characters
- * @param user label of the submitter; absent: the owner of the key
- * @param priority 0 to 1000000, lower = sooner; 50 when absent
- * @param resources by name; cores 1 when absent
- * @param array {@code FIRST-LAST[:STEP][%MAX]}, or a list like {@code 1,5,7-9}
- * @param entries one line per task ({@code --each-line})
- * @param env environment, kept once per job and never listed
- * @param cwd absolute working directory
- * @param stdin content of standard input, uploaded before
- * @param stdoutFile absolute path at the home to which standard output is copied at the end
- * @param stderrFile the same for standard error
- * @param timeLimitSeconds 0 or absent = none
- * @param graceSeconds between SIGTERM and SIGKILL; 30 when absent
- * @param leaseSeconds absent: 10 for what resumes cheaply, 600 for the rest
- * @param retries how often a failing task is run again
- * @param move {@code auto never restart checkpoint live}
- * @param nodeLoss {@code restart} or {@code fail}
- * @param lock leave it where it is
- * @param on only on these nodes
- * @param not never on these nodes
- * @param after ids on which it waits until they have ended well
- * @param afterAny ids on which it waits until they have ended
- * @param afterEach id of an array, element by element
- * @param begin not before: ISO-8601, or {@code +SECONDS}
- * @param hold wait until released
- * @param jar the program's jar, uploaded before
- * @param className the program's class
- * @param checkpointSeconds how often it is to be checkpointed while it runs; absent = a command not
- *     at all, a java program as often as it pays
- * @param where only on nodes that bear all these labels
- * @param script content of a script, uploaded before; {@code command} is then its name, without a
- *     directory, and its arguments
- * @param idleLimitSeconds ended when it has neither computed nor written for so long; absent =
- *     never
- * @param in image of the files that it finds in a directory of its own, uploaded before
- * @param out patterns of the files that are brought back from there
- * @param requireOut whether it has failed when one of these names nothing
- * @param notice {@code notify} in JSON: a command line, or an http(s) address, that is told when
- *     all of it has ended
- * @param commands in place of {@code command} and {@code entries}: a program with its arguments for
- *     each task
- * @param template how these are shown in lists; absent: as the first
- * @param slurm that it was written for Slurm
- * @param retryMemory so many times as much memory it asks for each time it is run again
- * @param collect somebody comes for its results where its directory is not at its home: that is no
- *     failure
- * @param files "export": hosts that do not share {@code cwd} mount it; {@code shared}: run only on
- *     nodes that see the submitter's {@code cwd}; {@code local}: any directory with that path will
- *     do; absent: decided by the path and the node's setting
+ * @param command the program and its arguments
+ * @param kind {@code command} or {@code java}; defaults to {@code java} if a jar is given
+ * @param name the job's name, at most 200 characters
+ * @param user the submitter; defaults to the owner of the key
+ * @param priority from 0 to 1000000, where lower values run first; default 50
+ * @param resources the resources per task, by name; one core by default
+ * @param array {@code FIRST-LAST[:STEP][%MAX]}, or a list such as {@code 1,5,7-9}
+ * @param entries one input line per task ({@code --each-line})
+ * @param env the environment, which is stored once per job and never listed
+ * @param cwd the absolute working directory
+ * @param stdin the content of standard input
+ * @param stdoutFile the absolute path on the home to which stdout is copied when the task finishes
+ * @param stderrFile the equivalent path for stderr
+ * @param timeLimitSeconds the run time limit; 0 or absent for none
+ * @param graceSeconds the delay between SIGTERM and SIGKILL; default 30
+ * @param leaseSeconds the lease duration; defaults to 10 for jobs that resume cheaply, otherwise
+ *     600
+ * @param retries the maximum number of retries of a failed task
+ * @param move the migration mode: {@code auto}, {@code never}, {@code restart}, {@code checkpoint}
+ *     or {@code live}
+ * @param nodeLoss the action when a host is lost: {@code restart} or {@code fail}
+ * @param lock true to prevent the balancer from migrating the tasks
+ * @param on the only nodes on which the job may run
+ * @param not the nodes on which the job must not run
+ * @param after the ids of jobs that must succeed first
+ * @param afterAny the ids of jobs that must finish first, with any outcome
+ * @param afterEach the id of an array whose corresponding task must succeed first
+ * @param begin the earliest start time, in ISO-8601 or as {@code +SECONDS}
+ * @param hold true to hold the job until it is released
+ * @param jar the jar of a Java program
+ * @param className the Java program's class
+ * @param checkpointSeconds the interval between periodic checkpoints; by default, none for a
+ *     command and adaptive for a Java program
+ * @param where the labels that a host must have
+ * @param script the content of a script to run; {@code command} then holds its base name and
+ *     arguments
+ * @param idleLimitSeconds terminates a task after this long without CPU use or output; absent for
+ *     no limit
+ * @param in an archive of input files, which is unpacked into the task's private directory
+ * @param out the patterns of the result files to copy back from that directory
+ * @param requireOut true to fail the task if one of those patterns matches nothing
+ * @param notice a command line or webhook URL to invoke when the job finishes; {@code notify} in
+ *     JSON
+ * @param commands a separate command for each task, instead of {@code command} and {@code entries}
+ * @param template the command that lists show for {@code commands}; defaults to the first
+ * @param slurm the Slurm compatibility settings of a job written for Slurm
+ * @param retryMemory the factor by which the memory request grows on each retry
+ * @param collect true if the client will fetch the results, so that the job does not fail if the
+ *     home lacks its directory
+ * @param files {@code export}: hosts that do not share {@code cwd} mount it; {@code shared}: run
+ *     only on nodes that see the submitter's {@code cwd}; {@code local}: any directory with that
+ *     path will do; absent: decided by the path and the node's setting
  * @param cwdId the {@link dev.mosey.protocol.job.DirectoryId} of {@code cwd} as the submitter sees
  *     it
  * @param cwdMarker a {@link dev.mosey.protocol.job.DirectoryMarker} that the submitter has created
- *     in {@code cwd} after the answer {@code marker_needed}; empty if none could be created
+ *     in {@code cwd} after a {@code marker_needed} response; empty if none could be created
  * @param usesDirectory for a job with {@code in} or {@code out}: a directory that it changes into,
  *     which is then checked like the {@code cwd} of other jobs
  * @param exports absolute paths that the job sees on every host, in addition to the home directory
@@ -218,12 +219,15 @@ public record SubmitRequest(
         null);
   }
 
-  /** How many tasks these make; -1: as many as the array says, or one. */
+  /**
+   * Returns the number of tasks listed in {@code commands} or {@code entries}, or -1 if both are
+   * absent.
+   */
   public int listed() {
     return commands != null ? commands.size() : entries != null ? entries.size() : -1;
   }
 
-  /** The command that stands for all of its tasks; may be empty. */
+  /** Returns the command to display for the whole job, which may be empty. */
   public List<String> shown() {
     List<String> given = command == null ? template : command;
     List<String> first = commands == null || commands.isEmpty() ? List.of() : commands.getFirst();

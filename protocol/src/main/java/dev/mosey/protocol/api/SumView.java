@@ -4,13 +4,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What has ended and agrees in some fields, counted. Fields are only ever added.
+ * The totals for one group of finished jobs. Fields are only ever added.
  *
- * @param keys those fields with their values, {@code -} where a job has none
- * @param jobs how many jobs, an array counting as one
- * @param tasks how many tasks
- * @param failed how many of the tasks failed or were lost
- * @param cpuSeconds processor time of all
+ * @param keys the grouping fields and their values, with {@code -} for a missing value
+ * @param jobs the number of jobs, counting an array as one
+ * @param tasks the number of tasks
+ * @param failed the number of failed or lost tasks
+ * @param cpuSeconds the total CPU time
  */
 public record SumView(
     SortedMap<String, String> keys, long jobs, long tasks, long failed, double cpuSeconds) {
@@ -19,7 +19,7 @@ public record SumView(
     keys = new TreeMap<>(keys);
   }
 
-  /** Both together; of the same keys. */
+  /** Returns the sum of these totals and others with the same keys. */
   public SumView plus(SumView other) {
     return new SumView(
         keys,

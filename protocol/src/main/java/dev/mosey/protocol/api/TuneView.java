@@ -1,14 +1,14 @@
 package dev.mosey.protocol.api;
 
 /**
- * One tune.
+ * One tune, that is, a cluster-wide balancer setting.
  *
- * @param name as in {@code tune --set NAME=VALUE}
- * @param value in force
- * @param unit of the value
- * @param defaultValue when never set
- * @param range allowed values, in words
- * @param meaning what it steers
+ * @param name the name used in {@code tune --set NAME=VALUE}
+ * @param value the current value
+ * @param unit the unit of the value
+ * @param defaultValue the value if the tune is not set
+ * @param range a description of the allowed values
+ * @param meaning a description of the tune's effect
  */
 public record TuneView(
     String name, String value, String unit, String defaultValue, String range, String meaning) {}

@@ -6,19 +6,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Why a process waits, stays or moved; with the figures that decided.
+ * The response for {@code mosq why}, which explains why a task is pending, stays on its host or has
+ * migrated.
  *
- * @param id the process or job; absent for the whole queue
+ * @param id the task or job; absent when explaining the whole queue
  * @param state its state
- * @param summary one sentence
- * @param reason the same as a stable word, for programs
- * @param nodes for each node whether it could run there
- * @param moves its moves so far
- * @param recoverySeconds how long it takes at most until it runs again after its host is lost
- * @param figures by name
- * @param stays why the balancer leaves it where it is
- * @param homes for the whole queue: each home where something waits, and why the first there does
- * @param incomplete for the whole queue: the nodes that did not answer
+ * @param summary the explanation in one sentence
+ * @param reason the explanation as a stable, machine-readable code
+ * @param nodes whether each node could run the task
+ * @param moves the task's migrations so far
+ * @param recoverySeconds the maximum time from the loss of the host until the task runs again
+ * @param figures the values behind the decision, by name
+ * @param stays why the balancer does not migrate the task
+ * @param homes for the whole queue: each home with pending tasks, and why its first task is pending
+ * @param incomplete for the whole queue: the nodes that did not respond
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record WhyView(
@@ -33,7 +34,7 @@ public record WhyView(
     Stays stays,
     List<OfHome> homes,
     List<String> incomplete) {
-  /** About one process or job. */
+  /** Creates the explanation for a single task or job. */
   public WhyView(
       String id,
       String state,
@@ -48,34 +49,35 @@ public record WhyView(
   }
 
   /**
-   * Where something waits.
+   * Explains the head of one home's queue.
    *
-   * @param home its name
-   * @param id the process that is first in its queue
-   * @param reason why that one waits, as a stable word
-   * @param summary one sentence
+   * @param home the home's name
+   * @param id the first task in its queue
+   * @param reason why that task is pending, as a stable code
+   * @param summary the explanation in one sentence
    */
   public record OfHome(String home, String id, String reason, String summary) {}
 
   /**
-   * Why a process stayed in the last round of balancing.
+   * Explains why the last balancing round did not migrate a task.
    *
-   * @param reason a stable word: {@code gain_too_small no_fresh_peer locked ...}
-   * @param sentence the same for people
-   * @param best the node that came nearest; absent when none was looked at
-   * @param figures what decided, by name
+   * @param reason a stable code, such as {@code gain_too_small}, {@code no_fresh_peer} or {@code
+   *     locked}
+   * @param sentence the explanation for the user
+   * @param best the best target considered; absent if there was none
+   * @param figures the values behind the decision, by name
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   public record Stays(String reason, String sentence, String best, Map<String, Double> figures) {}
 
   /**
-   * One node in the answer.
+   * Explains whether one node could run the job.
    *
-   * @param node its name
-   * @param could whether it could run there now
-   * @param why one line
-   * @param lasting whether waiting does not change it: it never could, as both are
-   * @param keptFor the job for which the node keeps room; absent when that matters not
+   * @param node the node's name
+   * @param could true if the job could start there now
+   * @param why a one-line explanation
+   * @param lasting true if the obstacle remains until the job or the node is changed
+   * @param keptFor the job for which the node has reserved capacity; absent if irrelevant
    * @param cause the code for {@code why}; absent if the job could run there
    */
   public record Candidate(
@@ -91,7 +93,7 @@ public record WhyView(
       this(node, could, why, lasting, keptFor, null);
     }
 
-    /** Of a node that keeps no room. */
+    /** Creates an entry for a node without a reservation. */
     public Candidate(String node, boolean could, String why, boolean lasting) {
       this(node, could, why, lasting, null);
     }

@@ -5,101 +5,110 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * One frame of the two streams between an attached program and its client: kind (8 bits), a number
- * (64 bits, big-endian), how many bytes follow (32 bits), the bytes. Offsets count from the
- * beginning of the program; what arrives twice after a reconnection is told by them.
+ * A frame exchanged between an attached program and its client. It consists of the kind (8 bits), a
+ * number (64 bits, big-endian), the payload length (32 bits) and the payload. Offsets count from
+ * the start of the program, so that receivers can discard duplicates after reconnecting.
  *
- * @param kind one of the constants; a reader passes over kinds that it does not know
- * @param number an offset, or what the kind says
- * @param bytes may be empty
+ * @param kind one of the constants; readers ignore unknown kinds
+ * @param number a stream offset, or another value defined by the kind
+ * @param bytes the payload, which may be empty
  */
 public record AttachFrame(int kind, long number, byte[] bytes) {
-  /** Both ways: still there. */
+  /** In both directions: a keep-alive. */
   public static final int ALIVE = 0;
 
-  /** To the client: standard output from the offset on. */
+  /** To the client: stdout data starting at the offset. */
   public static final int STDOUT = 1;
 
-  /** To the client: standard error from the offset on. */
+  /** To the client: stderr data starting at the offset. */
   public static final int STDERR = 2;
 
-  /** To the client: the program has taken its standard input up to the offset. */
+  /** To the client: the program has consumed stdin up to the offset. */
   public static final int INPUT_TAKEN = 3;
 
-  /** To the client: it has ended, and all output was sent; the bytes are its exit as JSON. */
+  /**
+   * To the client: the program has exited and all output has been sent. The payload is the exit as
+   * JSON.
+   */
   public static final int EXIT = 4;
 
   /**
-   * To the client, first of all: how much standard input was ever received; -1 = the program reads
-   * the client's own.
+   * To the client, as the first frame: the total stdin bytes received, or -1 if the program reads
+   * the client's stdin directly.
    */
   public static final int INPUT_AT = 5;
 
   /**
-   * To the client: its streams are a terminal, so the client's own is to be at its disposal. The
-   * number says how often the program has stopped.
+   * To the client: the program runs on a pseudo-terminal, so the client should give it control of
+   * the local terminal. The number counts the program's stops so far.
    */
   public static final int TERMINAL = 6;
 
-  /** To the client: the program has stopped, by Ctrl-Z or by itself; how often it has by now. */
+  /**
+   * To the client: the program was stopped by Ctrl-Z or stopped itself. The number counts its stops
+   * so far.
+   */
   public static final int STOPPED = 7;
 
-  /** To the program: standard input from the offset on. */
+  /** To the program: stdin data starting at the offset. */
   public static final int STDIN = 16;
 
-  /** To the program: standard input ends at the offset. */
+  /** To the program: stdin reaches EOF at the offset. */
   public static final int STDIN_END = 17;
 
   /** To the program: the signal with this number. */
   public static final int SIGNAL = 18;
 
-  /** To the program's host: the client has standard output up to the offset. */
+  /** To the host: acknowledges stdout up to the offset. */
   public static final int STDOUT_TAKEN = 19;
 
-  /** To the program's host: the client has standard error up to the offset. */
+  /** To the host: acknowledges stderr up to the offset. */
   public static final int STDERR_TAKEN = 20;
 
-  /** To the program's host: it goes on should the client leave. */
+  /** To the host: keep the program running if the client disconnects. */
   public static final int DETACH = 21;
 
-  /** To the program's host: it ends should the client leave. */
+  /** To the host: terminate the program if the client disconnects. */
   public static final int STAY = 22;
 
-  /** To the program: the client's terminal has this size, rows (upper 16 bits) and columns. */
+  /**
+   * To the program: the client's terminal size, as rows (upper 16 bits) and columns (lower 16
+   * bits).
+   */
   public static final int WINDOW = 23;
 
-  /** To the program: nobody reads its standard output (1) or standard error (2) any more. */
+  /** To the program: the reader of stdout (1) or stderr (2) has closed its end. */
   public static final int UNREAD = 24;
 
-  /** Most bytes of one frame. */
+  /** The maximum payload size. */
   public static final int BYTES_MAX = 64 * 1024;
 
-  /** So much input may be under way without an answer. */
+  /** The maximum amount of unacknowledged input. */
   public static final int INPUT_WINDOW_BYTES = 1 << 20;
 
   private static final byte[] NOTHING = {};
 
-  /** A frame without bytes. */
+  /** Creates a frame without a payload. */
   public static AttachFrame of(int kind, long number) {
     return new AttachFrame(kind, number, NOTHING);
   }
 
-  /** Writes a frame of a part of an array in one write. */
+  /** Sends a slice of an array as one frame, in a single write. */
   public static void write(
       OutputStream to, int kind, long number, byte[] bytes, int from, int count)
       throws IOException {
     new FrameBatch().add(kind, number, bytes, from, count).writeTo(to);
   }
 
-  /** Writes it in one write. */
+  /** Sends this frame in a single write. */
   public void writeTo(OutputStream to) throws IOException {
     write(to, kind, number, bytes, 0, bytes.length);
   }
 
   /**
-   * Reads the next frame, or null where the stream ends between two.
+   * Reads the next frame, or returns null if the stream ends at a frame boundary.
    *
-   * @throws IOException also for what is no frame
+   * @throws IOException if reading fails or the frame is malformed
    */
   public static AttachFrame read(DataInputStream from) throws IOException {
     int kind = from.read();
@@ -115,7 +124,7 @@ public record AttachFrame(int kind, long number, byte[] bytes) {
       return new AttachFrame(kind, number, NOTHING);
     }
     byte[] bytes = new byte[count];
-    from.readFully(bytes); // and not readNBytes, which reads in pieces of 16 KiB
+    from.readFully(bytes); // readNBytes would read in chunks of 16 KiB.
     return new AttachFrame(kind, number, bytes);
   }
 }

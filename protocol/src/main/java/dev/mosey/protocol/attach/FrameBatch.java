@@ -6,11 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * {@link AttachFrame}s that go in one write, for each write costs every hop the same. It is used
- * again and again, and is as large as the most that it has held. Not for several threads.
+ * Combines {@link AttachFrame}s into one write, because every write has a fixed cost at each hop.
+ * The buffer is reused and never shrinks. Not thread-safe.
  */
 public final class FrameBatch {
-  /** Who has so much sends it. */
+  /** The size at which a batch should be sent. */
   public static final int FULL_BYTES = 4 * AttachFrame.BYTES_MAX;
 
   private static final int HEADER_BYTES = 13;
@@ -22,7 +22,7 @@ public final class FrameBatch {
     return add(frame.kind(), frame.number(), frame.bytes(), 0, frame.bytes().length);
   }
 
-  /** Adds a frame of a part of an array. */
+  /** Adds a frame whose payload is a slice of an array. */
   public FrameBatch add(int kind, long number, byte[] bytes, int from, int count) {
     int size = buffer.position();
     if (buffer.remaining() < HEADER_BYTES + count) {
@@ -33,12 +33,12 @@ public final class FrameBatch {
     return this;
   }
 
-  /** Whether it is time to send it. */
+  /** True if the batch is large enough to be sent. */
   public boolean isFull() {
     return buffer.position() >= FULL_BYTES;
   }
 
-  /** Writes what it holds, if anything; it is empty then, also if that fails. */
+  /** Writes the buffered frames, if any. The batch is empty afterwards, even if the write fails. */
   public void writeTo(OutputStream to) throws IOException {
     int size = buffer.position();
     buffer.clear();

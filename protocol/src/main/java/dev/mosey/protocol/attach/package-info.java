@@ -1,2 +1,2 @@
-/** How the streams of an attached program travel between it and whoever started it. */
+/** The framing of the streams between an attached program and its client. */
 package dev.mosey.protocol.attach;

@@ -14,10 +14,9 @@ import dev.mosey.protocol.wire.Report.OutputEnds;
 import java.util.List;
 
 /**
- * What a home journals. Events hold ids, ranges, offsets and hashes only; fields are only ever
- * added, and a name once given is never reused. Tasks are named by their position in the job, 0 to
- * size - 1 (a single task is position 0), and given as runs of consecutive positions. Times are
- * epoch milliseconds of the home's clock.
+ * An event in a home's journal. Events hold only ids, ranges, offsets and hashes. Fields are only
+ * ever added, and names are never reused. Tasks are identified by their zero-based position in the
+ * job, in ranges of consecutive positions. Times are epoch milliseconds on the home's clock.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "e")
 @JsonSubTypes({
@@ -40,41 +39,43 @@ import java.util.List;
 })
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public sealed interface BooksEvent {
-  /** Number of the job that it is about; 0 = of the books themselves. */
+  /** Returns the number of the affected job, or 0 for an event about the job records as a whole. */
   default long job() {
     return 0;
   }
 
   /**
-   * Consecutive positions of one job.
+   * A range of consecutive task positions in one job.
    *
-   * @param from first
-   * @param to last, inclusive
+   * @param from the first position
+   * @param to the last position, inclusive
    */
   record Run(int from, int to) {
-    /** Checks the order. */
+    /** Rejects a negative or reversed range. */
     public Run {
       if (from < 0 || to < from) {
         throw new IllegalArgumentException("invalid task range: " + from + ".." + to);
       }
     }
 
-    /** One position alone. */
+    /** Returns the range that contains only this position. */
     public static Run of(int position) {
       return new Run(position, position);
     }
 
-    /** How many positions. */
+    /** Returns the number of positions. */
     public int size() {
       return to - from + 1;
     }
   }
 
   /**
-   * The books were opened; always the first event after a recovery. Leases granted before are
-   * waited for from {@code at}. {@code nextJob} and {@code leastIncarnation}: when they come from a
-   * backup, the lowest numbers that jobs, and incarnations of jobs from the backup, have from now
-   * on; 0 when they do not.
+   * The job records were opened; always the first event after recovery. The wait for earlier leases
+   * to expire starts at {@code at}.
+   *
+   * @param nextJob after a restore from backup, the lowest number for new jobs; otherwise 0
+   * @param leastIncarnation after a restore from backup, the lowest number for new attempts of
+   *     restored jobs; otherwise 0
    */
   record Opened(
       long epoch,
@@ -85,63 +86,72 @@ public sealed interface BooksEvent {
       long nextJob,
       int leastIncarnation)
       implements BooksEvent {
-    /** Not from a backup. */
+    /** Creates the event for job records that were not restored from a backup. */
     public Opened(long epoch, long opening, String storeId, HostId by, long at) {
       this(epoch, opening, storeId, by, at, 0, 0);
     }
   }
 
   /**
-   * A job was taken in under this number. {@code key} is the submitter's idempotency key, or null;
-   * {@code held} when it was submitted held.
+   * A job was accepted under this number.
+   *
+   * @param key the submitter's idempotency key, or null
+   * @param held true if the job was submitted on hold
    */
   record Submitted(long job, JobSpec spec, String key, boolean held, long at)
       implements BooksEvent {}
 
   /**
-   * It waits until released; what runs runs on. {@code tasks} null means all of the job. {@code
-   * why} says in one line what it is held for; null when somebody asked for it. With {@code frozen}
-   * those that run are to be frozen too, by whom it says; null when not.
+   * Tasks were put on hold and cannot start until released.
+   *
+   * @param tasks the affected tasks, or null for the whole job
+   * @param why a one-line reason, or null if a user requested the hold
+   * @param frozen the initiator if running tasks must also be frozen, or null to let them run
    */
   record Held(long job, long at, List<Run> tasks, String why, FrozenBy frozen)
       implements BooksEvent {
-    /** All of the job, because somebody asked for it. */
+    /** Creates a user-requested hold of the whole job. */
     public Held(long job, long at) {
       this(job, at, null, null, null);
     }
 
-    /** These tasks, as far as they wait. */
+    /** Creates a hold that does not freeze running tasks. */
     public Held(long job, long at, List<Run> tasks, String why) {
       this(job, at, tasks, why, null);
     }
   }
 
   /**
-   * It may start again, and what was held against any of its tasks is forgotten; whatever is frozen
-   * goes on. {@code tasks} null means all of the job.
+   * A hold was released. This also thaws frozen tasks and clears the incidents counted against the
+   * tasks.
+   *
+   * @param tasks the affected tasks, or null for the whole job
    */
   record Released(long job, long at, List<Run> tasks) implements BooksEvent {
-    /** All of the job. */
+    /** Creates a release of the whole job. */
     public Released(long job, long at) {
       this(job, at, null);
     }
   }
 
   /**
-   * Its place in the queue: priority, then rank (lower = sooner; the job's number unless advanced
-   * or retarded).
+   * A job's queue position changed. Jobs are ordered by priority and then by rank, lowest first.
+   * The rank is the job number unless the job was manually reordered.
    */
   record Ordered(long job, int priority, long rank) implements BooksEvent {}
 
   /**
-   * These tasks are given to a host, all with the same incarnation: the commit point of a start.
+   * Tasks were assigned to a host, all with the same attempt number. This is the commit point of a
+   * start.
    */
   record Placed(long job, List<Run> tasks, HostId host, int incarnation, long at)
       implements BooksEvent {}
 
   /**
-   * A task is given from its host to the target: the commit point of a move. Its new incarnation is
-   * {@code incarnation}; {@code image} is null when it begins again.
+   * A task was reassigned from its host to a target. This is the commit point of a migration.
+   *
+   * @param incarnation the new attempt number
+   * @param image the image to resume from, or null if the task restarts
    */
   record Moved(
       long job,
@@ -158,17 +168,19 @@ public sealed interface BooksEvent {
       implements BooksEvent {}
 
   /**
-   * The attempt {@code move} of this task, and every one with a lower number, will never be
-   * committed.
+   * The task's migrations with numbers up to and including {@code move} will never be committed.
    */
   record MoveAborted(long job, int task, int move, String why, long at) implements BooksEvent {}
 
   /**
-   * The incarnation is known not to run any more, by {@code proof}; the task waits again, to go on
-   * from {@code image}, or from the beginning when null. {@code hostLostAt}: when its host was lost
-   * while it ran there, 0 when it was not. {@code notBefore}: when it may start again, 0 = at once.
-   * {@code frozen}: by whom it was frozen, null when it was not. {@code cause}: the code for {@code
-   * why}.
+   * An attempt is known to have stopped, and its task is pending again.
+   *
+   * @param proof how the home knows that the attempt has stopped
+   * @param image the image to resume from, or null to restart
+   * @param hostLostAt when the host was lost while running the task, or 0 if it was not lost
+   * @param notBefore the earliest time of the next start, or 0 for no delay
+   * @param frozen the initiator of the freeze, or null if the task was not frozen
+   * @param cause the code for {@code why}
    */
   record Requeued(
       long job,
@@ -218,7 +230,7 @@ public sealed interface BooksEvent {
           null);
     }
 
-    /** For another reason than that it was frozen. */
+    /** Creates the event for a task that was not frozen. */
     public Requeued(
         long job,
         int task,
@@ -245,27 +257,29 @@ public sealed interface BooksEvent {
     }
   }
 
-  /** The host of this incarnation was not lost: it was cut off, and has come back. */
+  /** This attempt's host, presumed lost, was only partitioned and has reconnected. */
   record Cleared(long job, int task, int incarnation, long at) implements BooksEvent {}
 
-  /** A checkpoint of this incarnation is kept at home. */
+  /** A checkpoint of this attempt was stored at the home. */
   record Checkpointed(long job, int task, int incarnation, Image image, long at)
       implements BooksEvent {}
 
   /**
-   * These bytes, a checkpoint that was kept at home, are damaged or gone: the one before takes
-   * their place, or the beginning.
+   * A checkpoint stored at the home is corrupt or missing. The task falls back to the previous
+   * checkpoint, or restarts.
    */
   record ImageLost(long job, int task, Blob image, String why, long at) implements BooksEvent {}
 
-  /** The user does not want it any more. From here on it is never started again, whatever comes. */
+  /** A user requested cancellation. From this point on, the tasks are never started again. */
   record CancelAsked(long job, List<Run> tasks, String user, long at) implements BooksEvent {}
 
   /**
-   * These tasks ended alike; their output is on disk. For a single ended task {@code ends} is
-   * given, for a run of several it is null. {@code files}: what the task has left behind, kept at
-   * home; null when nothing, or when it is where its user wants it. {@code delivery}: null when
-   * what it leaves is still to be brought there.
+   * Tasks finished with the same outcome, and their output is on disk.
+   *
+   * @param ends the final output offsets of a single task; null for several tasks
+   * @param files the result files stored at the home; null if there are none or they have been
+   *     delivered
+   * @param delivery null while the results have yet to be delivered to the user's paths
    */
   record Ended(
       long job,
@@ -280,7 +294,7 @@ public sealed interface BooksEvent {
       Blob files,
       Delivery delivery)
       implements BooksEvent {
-    /** What they leave is still to be brought to where their user wants it. */
+    /** Creates the event for tasks whose results have yet to be delivered. */
     public Ended(
         long job,
         List<Run> tasks,
@@ -295,7 +309,7 @@ public sealed interface BooksEvent {
       this(job, tasks, outcome, exit, incarnation, host, ends, startedAt, at, files, null);
     }
 
-    /** They have left no files behind. */
+    /** Creates the event for tasks without result files. */
     public Ended(
         long job,
         List<Run> tasks,
@@ -310,48 +324,55 @@ public sealed interface BooksEvent {
     }
   }
 
-  /** A dependency (position in the job's list) holds; for {@code EACH} the tasks it holds for. */
+  /**
+   * A dependency was satisfied.
+   *
+   * @param dependency its index in the job's dependency list
+   * @param tasks for an {@code EACH} dependency, the tasks for which it is satisfied
+   */
   record DependencyMet(long job, int dependency, List<Run> tasks) implements BooksEvent {}
 
   /**
-   * Tasks of a job that is still known begin again, by the user's wish: those that have ended wait
-   * again; with {@code running} those that run are to end first, null: they run on.
+   * A user asked to rerun tasks of a job that is still in the job records. Finished tasks become
+   * pending again.
+   *
+   * @param running true to also terminate and restart running tasks; null to let them run
    */
   record Retried(long job, List<Run> tasks, long at, Boolean running) implements BooksEvent {
-    /** What runs runs on. */
+    /** Creates a retry that does not affect running tasks. */
     public Retried(long job, List<Run> tasks, long at) {
       this(job, tasks, at, null);
     }
   }
 
   /**
-   * Output and files of a task were brought to where its user wants them.
+   * Records that a task's output and result files were delivered to the user's paths.
    *
-   * @param note what could not be, and why; or null
+   * @param note describes anything that could not be delivered, or null
    */
   record Delivery(String note) {}
 
-  /** How a task ended for good. */
+  /** The final outcome of a task. */
   enum Outcome {
-    /** With status 0. */
+    /** Exited with status 0. */
     DONE,
-    /** With another status or by a signal. */
+    /** Exited with a non-zero status or was killed by a signal. */
     FAILED,
-    /** By the user's wish, or because what it hung on failed. */
+    /** Cancelled by a user, or because a dependency failed. */
     CANCELLED,
-    /** Its host was lost and it must not run twice. */
+    /** The host was lost, and the task must not be run again. */
     LOST
   }
 
-  /** Why the home knows that an incarnation does not run. */
+  /** The home's evidence that an attempt is not running. */
   enum Proof {
-    /** The host's own word: it is not there and never will be. */
+    /** The host confirmed that the attempt is not running there and never will. */
     HOST_WORD,
-    /** The host's own word that it would not take it: it never ran there. */
+    /** The host refused the attempt, so it never ran there. */
     REFUSED,
-    /** The last lease granted has lapsed. */
+    /** The last lease granted has expired. */
     LEASE_LAPSED,
-    /** The operator said so: {@code mosctl forget}. */
+    /** An operator declared the host dead with {@code mosctl forget}. */
     FORGOTTEN
   }
 }

@@ -3,39 +3,43 @@ package dev.mosey.protocol.id;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 /**
- * The identity of a home's books. Hosts remember it and refuse a lower epoch, or other books under
- * the same name.
+ * Identifies a home's job records and serves as a fencing token. Hosts remember it and reject a
+ * lower epoch, or different records under the same name.
  *
- * @param home whose books
- * @param storeId drawn with the data directory
- * @param epoch raised whenever the books are opened in a new way: restored, replaced, taken over;
- *     from 1
- * @param opening how often these books were opened, durably counted; orders of an earlier opening
- *     are void
+ * @param home the node that owns the records
+ * @param storeId a random id generated with the data directory
+ * @param epoch starts at 1 and increases whenever the records are restored, replaced or taken over
+ * @param opening a durable count of the times that the records were opened; orders with a lower
+ *     count are stale
  */
 public record BooksId(NodeName home, String storeId, long epoch, long opening) {
-  /** What is remembered once they are forgotten: the next books of that name are obeyed. */
+  /**
+   * Returns the tombstone for forgotten job records, which any later records of that home
+   * supersede.
+   */
   public BooksId forgotten() {
     return new BooksId(home, storeId, 0, 0);
   }
 
-  /** Whether they are {@link #forgotten}; the epoch says it, so it is not written. */
+  /**
+   * True if this id is a {@link #forgotten} tombstone. Derived from the epoch, so not serialized.
+   */
   @JsonIgnore
   public boolean isForgotten() {
     return epoch == 0;
   }
 
   /**
-   * Whether somebody who has last obeyed {@code obeyed} holds what these books know of: the same
-   * store, or one whose place they have taken.
+   * True if these records cover the tasks of a host that last accepted orders from {@code obeyed}:
+   * either the store is the same, or these records have replaced it.
    */
   public boolean isKnownAs(BooksId obeyed) {
     return storeId.equals(obeyed.storeId) || !obeyed.isForgotten() && succeeds(obeyed);
   }
 
   /**
-   * Whether these books may give orders to somebody who has last obeyed {@code known}: the same
-   * store, and not older.
+   * True if a host that last accepted orders from {@code known} may accept them from these records:
+   * the epoch is higher, or the epoch and store are the same and the open count is not lower.
    */
   public boolean succeeds(BooksId known) {
     if (!home.equals(known.home)) {

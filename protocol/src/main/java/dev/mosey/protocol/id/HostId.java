@@ -1,13 +1,13 @@
 package dev.mosey.protocol.id;
 
 /**
- * A host in one life of its daemon. What was placed on an earlier session of the same node runs
- * there no longer: a daemon takes up a new session only after everything of the session before has
- * been ended. That holds for one machine; another one may have had the name before, see {@code
- * Report}.
+ * Identifies one session of a host's daemon. A task placed on an earlier session no longer runs
+ * there, because a daemon terminates the previous session's tasks before starting a new one. This
+ * holds only per machine: another machine may have used the name before (see {@code Report}).
  *
  * @param node the host's name
- * @param session grows with every start of a daemon of that name, also with an empty data directory
+ * @param session increases with every start of a daemon of that name, even with an empty data
+ *     directory
  */
 public record HostId(NodeName node, long session) implements Comparable<HostId> {
   @Override

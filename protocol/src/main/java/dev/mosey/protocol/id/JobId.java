@@ -4,10 +4,10 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 /**
- * What a submit answers: {@code alpha.17} is the 17th job born at home alpha.
+ * The id of a job: {@code alpha.17} is the 17th job submitted to the home alpha.
  *
- * @param home where the job's books are
- * @param number from 1, growing, never reused by this home
+ * @param home the node that keeps the job's records
+ * @param number starts at 1, increases, and is never reused by this home
  */
 public record JobId(NodeName home, long number) implements Comparable<JobId> {
   /** Checks that the number is positive. */
@@ -18,9 +18,9 @@ public record JobId(NodeName home, long number) implements Comparable<JobId> {
   }
 
   /**
-   * Parses {@code alpha.17}.
+   * Parses an id such as {@code alpha.17}.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   @JsonCreator
   public static JobId parse(String text) {
@@ -32,8 +32,8 @@ public record JobId(NodeName home, long number) implements Comparable<JobId> {
   }
 
   /**
-   * The process of this job with the given array index; {@link ProcessId#SINGLE} for a job of one
-   * task.
+   * Returns the id of the task with this array index. Pass {@link ProcessId#SINGLE} for a job that
+   * is not an array.
    */
   public ProcessId process(int task) {
     return new ProcessId(home, number, task);

@@ -7,19 +7,18 @@ import java.util.List;
 import java.util.zip.CRC32;
 
 /**
- * Jobs for programs that know ids of digits only, as Slurm's are: the job's number at its home,
- * then nine digits that stand for the home. The tasks of an array have the numbers that follow
- * theirs. Every node comes to the same number without asking anybody, and finds the job again among
- * the homes that it knows. Who keeps such a number must find the job years later: none of this ever
- * changes.
+ * Maps job ids to the numeric ids that Slurm clients expect: the job's number followed by a
+ * nine-digit hash of its home's name. Array tasks take the numbers after their job's. Every node
+ * computes the same number without coordination, and reverses it using the homes that it knows.
+ * Clients store these numbers, so the mapping must never change.
  */
 public final class JobNumber {
   private static final long HOMES = 1_000_000_000L;
 
-  /** The rest is for the tasks of the last. */
+  /** The remaining nine-digit values leave space for the array tasks of the highest hash. */
   private static final long PLACES = 900_000_000L;
 
-  /** The largest index of a task that has a number of its own; Slurm allows none beyond. */
+  /** The largest array index that has its own number, which is also Slurm's maximum. */
   private static final int INDEX_MOST = 4_000_000;
 
   private static final int DIGITS_LEAST = 10;
@@ -27,19 +26,22 @@ public final class JobNumber {
 
   private JobNumber() {}
 
-  /** The number of a job or of one of its tasks. */
+  /** Returns the numeric id of a job or array task. */
   public static long of(ProcessId id) {
     return id.job() * HOMES + place(id.home()) + (id.isElement() ? id.task() + 1L : 0);
   }
 
-  /** Whether it can be such a number; one that a person gives as a name may look like it, too. */
+  /** True if the text has the form of a numeric id. A job name may have that form too. */
   public static boolean isLike(String text) {
     return text.length() >= DIGITS_LEAST
         && text.length() <= DIGITS_MOST
         && text.chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
-  /** What the number can mean among these homes, most often one; the likeliest first. */
+  /**
+   * Returns the ids that the number could denote among these homes, most likely first. There is
+   * usually one.
+   */
   public static List<ProcessId> meant(long number, Collection<NodeName> homes) {
     return homes.stream()
         .filter(home -> number >= HOMES && distance(number, home) >= 0)
@@ -53,7 +55,7 @@ public final class JobNumber {
     return number % HOMES - place(home);
   }
 
-  /** Names that differ in up to four letters next to each other hardly ever share one. */
+  /** With CRC-32, names that differ in up to four adjacent characters almost never collide. */
   private static long place(NodeName home) {
     CRC32 sum = new CRC32();
     sum.update(home.value().getBytes(StandardCharsets.UTF_8));

@@ -5,15 +5,14 @@ import java.net.Inet6Address;
 import java.util.regex.Pattern;
 
 /**
- * Where a node is reached by others: a name or an address, and the port between nodes. As text it
- * is {@code HOST:PORT}, with brackets round an IPv6 address, which has its shortest form: so the
- * same place is always the same text.
+ * The address at which other nodes reach a node. The text form is {@code HOST:PORT}. IPv6 addresses
+ * are bracketed and shortened, so equal addresses have equal text.
  *
- * @param host name or address, without brackets
- * @param port between nodes
+ * @param host a host name or IP address, without brackets
+ * @param port the cluster port
  */
 public record NodeAddress(String host, int port) {
-  /** Of the first node on a machine, unless it was told another one. */
+  /** The default cluster port. */
   public static final int PORT_USUAL = 17_355;
 
   private static final int PORT_MOST = 65_535;
@@ -23,10 +22,10 @@ public record NodeAddress(String host, int port) {
   private static final Pattern NUMBERS = Pattern.compile("[0-9.]+");
 
   /**
-   * Parses {@code HOST:PORT}, or an address or full name alone, whose port is then the usual one. A
-   * single word alone is more likely a mistake.
+   * Parses {@code HOST:PORT}, or an IP address or qualified host name with the default port.
+   * Rejects a single word, which is probably a mistake.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public static NodeAddress parse(String text) {
     if (text.indexOf(':') < 0 && text.indexOf('.') < 0) {
@@ -35,7 +34,7 @@ public record NodeAddress(String host, int port) {
     return parse(text, PORT_USUAL);
   }
 
-  /** What such a text could be like. */
+  /** Returns an example for error hints, in IPv6 form if the text looks like an IPv6 address. */
   public static String example(String text) {
     return text.indexOf(':') == text.lastIndexOf(':')
         ? "like 10.0.0.5:17355"
@@ -45,8 +44,8 @@ public record NodeAddress(String host, int port) {
   /**
    * Parses {@code HOST:PORT} or {@code HOST}.
    *
-   * @param portUsual where none is named
-   * @throws IllegalArgumentException with a sentence for the user
+   * @param portUsual the port to use if the text has none
+   * @throws IllegalArgumentException with a user-facing message
    */
   public static NodeAddress parse(String text, int portUsual) {
     String stripped = text.strip();
@@ -79,7 +78,7 @@ public record NodeAddress(String host, int port) {
         return inner;
       }
     } catch (IllegalArgumentException noAddress) {
-      // Said below.
+      // Reported as a malformed address below.
     }
     throw malformed(text);
   }
@@ -88,7 +87,10 @@ public record NodeAddress(String host, int port) {
     return new IllegalArgumentException("invalid address '" + text + "': expected HOST:PORT");
   }
 
-  /** A host as it stands in an address: an IPv6 address in its shortest form, without brackets. */
+  /**
+   * Normalizes a host: shortens an IPv6 address and removes its brackets. Returns invalid input
+   * unchanged.
+   */
   public static String hostOf(String host) {
     try {
       return host("", host.strip());
@@ -97,12 +99,12 @@ public record NodeAddress(String host, int port) {
     }
   }
 
-  /** A host as it stands before a port, in URLs too: an IPv6 address in brackets. */
+  /** Puts an IPv6 address in brackets, for use before a port or in a URL. */
   public static String bracketed(String host) {
     return host.indexOf(':') >= 0 && !host.startsWith("[") ? "[" + host + "]" : host;
   }
 
-  /** As RFC 5952 has it: the longest row of zeros is left out, the first of equal ones. */
+  /** Formats an IPv6 address according to RFC 5952, omitting the first longest run of zeros. */
   private static String shortest(byte[] address, String literal) {
     int[] groups = new int[address.length / 2];
     for (int i = 0; i < groups.length; i++) {
@@ -130,7 +132,7 @@ public record NodeAddress(String host, int port) {
         text.append(first ? "" : ":").append(Integer.toHexString(groups[i]));
       }
     }
-    // Java names the interface of every address; only one that each link has needs it.
+    // Java appends a scope id to every address, but only link-local addresses need one.
     boolean ofOneLink = (groups[0] & 0xffc0) == 0xfe80;
     int scope = literal.indexOf('%');
     return ofOneLink && scope >= 0 ? text + literal.substring(scope) : text.toString();

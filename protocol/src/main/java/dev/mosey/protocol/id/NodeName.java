@@ -6,16 +6,18 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The stable name of a node: 1 to 63 characters of {@code a-z 0-9 _ -}, beginning with a letter or
- * digit. It outlives restarts and addresses; with the identity of its books it says which home is
- * meant.
+ * The permanent name of a node: 1 to 63 characters from {@code a-z 0-9 _ -}, starting with a letter
+ * or digit. It survives restarts and address changes. Together with the id of the job records, it
+ * identifies a home.
  *
  * @param value the name, in lower case
  */
 public record NodeName(@JsonValue String value) implements Comparable<NodeName> {
   private static final Pattern SHAPE = Pattern.compile("[a-z0-9][a-z0-9_-]{0,62}");
 
-  /** Words that the tools use in the place of a node's name, which no node may therefore bear. */
+  /**
+   * Keywords that the tools accept in place of a node name, and that are therefore not valid names.
+   */
   public static final Set<String> RESERVED =
       Set.of(
           "all",
@@ -30,9 +32,9 @@ public record NodeName(@JsonValue String value) implements Comparable<NodeName> 
           "local");
 
   /**
-   * Checks the shape.
+   * Validates the name.
    *
-   * @throws IllegalArgumentException with a sentence for the user when the name is malformed or
+   * @throws IllegalArgumentException with a user-facing message if the name is malformed or
    *     reserved
    */
   public NodeName {
@@ -48,7 +50,7 @@ public record NodeName(@JsonValue String value) implements Comparable<NodeName> 
     }
   }
 
-  /** Parses what a user typed or a message carried; same errors as the constructor. */
+  /** Parses a name from user input or a message, with the same validation as the constructor. */
   @JsonCreator
   public static NodeName of(String value) {
     return new NodeName(value);

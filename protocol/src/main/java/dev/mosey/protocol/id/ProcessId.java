@@ -4,17 +4,18 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 /**
- * One task at run time: {@code alpha.17}, or {@code alpha.17.3} for element 3 of an array.
+ * The id of a task: {@code alpha.17}, or {@code alpha.17.3} for index 3 of an array. Unrelated to
+ * operating system process ids.
  *
- * @param home where its books are
- * @param job the job's number at that home, from 1
- * @param task the array index as the user gave it (0 or more), or {@link #SINGLE}
+ * @param home the node that keeps the job's records
+ * @param job the job's number at that home, starting at 1
+ * @param task the non-negative array index as the user specified it, or {@link #SINGLE}
  */
 public record ProcessId(NodeName home, long job, int task) implements Comparable<ProcessId> {
-  /** The task index of a job that is no array. */
+  /** The task index of a job that is not an array. */
   public static final int SINGLE = -1;
 
-  /** Checks the ranges. */
+  /** Validates the job number and task index. */
   public ProcessId {
     if (job < 1 || task < SINGLE) {
       throw new IllegalArgumentException("invalid task ID: job " + job + ", task " + task);
@@ -22,9 +23,9 @@ public record ProcessId(NodeName home, long job, int task) implements Comparable
   }
 
   /**
-   * Parses {@code alpha.17} or {@code alpha.17.3}.
+   * Parses an id such as {@code alpha.17} or {@code alpha.17.3}.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   @JsonCreator
   public static ProcessId parse(String text) {
@@ -45,12 +46,12 @@ public record ProcessId(NodeName home, long job, int task) implements Comparable
         "invalid ID '" + text + "': expected NODE.NUMBER, e.g. alpha.17 or alpha.17.3");
   }
 
-  /** Whether this is an element of an array. */
+  /** True if this is an array task. */
   public boolean isElement() {
     return task != SINGLE;
   }
 
-  /** The job it belongs to. */
+  /** Returns the id of the task's job. */
   public JobId jobId() {
     return new JobId(home, job);
   }

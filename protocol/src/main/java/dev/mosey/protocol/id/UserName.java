@@ -4,14 +4,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Whose jobs are whose. */
+/** Determines the name of the current operating system user. */
 public final class UserName {
-  /** Java's word for a user whom the machine does not know, as in many containers. */
+  /**
+   * The JVM's {@code user.name} for a uid without a passwd entry, which is common in containers.
+   */
   private static final String UNKNOWN = "?";
 
   private UserName() {}
 
-  /** The name of the user who runs this process, or the number of one who has none. */
+  /** Returns the name of this process's user, or the uid if the user has no name. */
   public static String ofThisProcess() {
     return of(System.getProperty("user.name", UNKNOWN));
   }

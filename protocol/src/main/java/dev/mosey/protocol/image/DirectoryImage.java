@@ -37,11 +37,10 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
 /**
- * A directory as one stream of bytes, format {@value #FORMAT}: a checkpoint, or the files that are
- * given along with a program or that it leaves behind. A line names the format; then come every
- * directory, file and link, parents first and by name, so that equal directories give equal images;
- * an end mark and a CRC-32C of all before it. Owners are left out, and times too unless {@link
- * #packWithTimes} appends them.
+ * Archives a directory as a byte stream in format {@value #FORMAT}, for checkpoints, input files
+ * and result files. An image has a header line, the entries, an end marker and a CRC-32C of all
+ * preceding bytes. Entries are sorted by name with parents first, so equal directories give equal
+ * images. Owners are omitted, as are times unless {@link #packWithTimes} appends them.
  *
  * <pre>
  *   entry  'D' path mode | 'F' path mode size(8) bytes | 'L' path mode target | 'E' crc(4)
@@ -57,49 +56,48 @@ public final class DirectoryImage {
   private static final int CHUNK_BYTES = 64 * 1024;
 
   /**
-   * A file of this name says which older image this one builds on: it is of use only together with
-   * that. Whoever keeps, checks or fetches the one does so with the other.
+   * The name of the file in an incremental image that identifies its base image. An incremental
+   * image is useless alone, so both must be stored, verified and fetched together.
    */
   public static final String OLDER = "!older";
 
-  /** Up to the end of that file, which comes first by its name. */
+  /** Enough bytes to include the base image reference, whose name sorts first. */
   private static final int OLDER_BYTES_MAX = 256;
 
-  /** Of a directory that is there only because something in it was named. */
+  /** The mode of a parent directory that is added implicitly. */
   private static final int PARENT_MODE = 0755;
 
   private DirectoryImage() {}
 
   /**
-   * How large a directory may be.
+   * Limits on the size of a directory.
    *
-   * @param files directories, files and links together
-   * @param bytes of all files
+   * @param files the maximum total number of directories, files and links
+   * @param bytes the maximum total size of the files
    */
   public record Bounds(int files, long bytes) {
-    /** For what was bounded where it was packed. */
+    /** No limits, for images that were already limited when they were created. */
     public static final Bounds ANY = new Bounds(Integer.MAX_VALUE, Long.MAX_VALUE);
   }
 
   private record Entry(char type, Path path, String name, int mode, long size, String target) {}
 
   /**
-   * The image of a directory that nobody changes while it is read.
+   * Streams the image of a directory, which must not change while it is read.
    *
-   * @throws IOException with one line: too large, a link that leads out, something that is neither
-   *     file nor directory nor link, or what the file system says
+   * @throws IOException with a one-line message if a limit is exceeded, a link points outside the
+   *     directory, a special file is found or the file system fails
    */
   public static InputStream pack(Path directory, Bounds bounds) throws IOException {
     return pack(Map.of("", directory), bounds);
   }
 
   /**
-   * The image of a directory that is put together from files and directories of other places, each
-   * with all that is in it.
+   * Streams an image that combines files and directory trees from several locations.
    *
-   * @param named what lies under which name there: relative, parts separated by {@code /}; empty
-   *     for a directory whose content lies in the directory itself
-   * @throws IOException as above, and when two of them would be one file
+   * @param named the source for each relative, {@code /}-separated name in the image; the empty
+   *     name puts a directory's content at the root
+   * @throws IOException as for a single directory, or if two files would have the same name
    */
   public static InputStream pack(Map<String, Path> named, Bounds bounds) throws IOException {
     return new Packing(collect(named, bounds));
@@ -128,14 +126,14 @@ public final class DirectoryImage {
   }
 
   /**
-   * A name as an image keeps it.
+   * Returns the path as it is stored in an image.
    *
-   * @throws IOException if its bytes are no text: it would come out as another, or as one that two
-   *     files share
+   * @throws IOException if the path is not valid UTF-8, because it would be altered or collide with
+   *     another
    */
   public static String name(Path path) throws IOException {
     String text = path.toString();
-    // That sign is in place of bytes that are no text, unless it is in the name itself.
+    // U+FFFD replaces invalid bytes, but may also be a real part of the name.
     if (text.indexOf('\uFFFD') >= 0 && !isNamed(path, text)) {
       throw new IOException("file name " + text + " is not valid UTF-8");
     }
@@ -150,7 +148,7 @@ public final class DirectoryImage {
     }
   }
 
-  /** What is to be packed, by name. */
+  /** Collects the entries to archive, sorted by name. */
   private static final class Collecting {
     private final Bounds bounds;
     private final NavigableMap<String, Entry> entries = new TreeMap<>(Collecting::parentsFirst);
@@ -160,7 +158,7 @@ public final class DirectoryImage {
       this.bounds = bounds;
     }
 
-    /** As names are ordered, with all that is in a directory right behind it. */
+    /** Compares names so that a directory's content immediately follows the directory. */
     private static int parentsFirst(String one, String other) {
       int common = Math.min(one.length(), other.length());
       for (int at = 0; at < common; at++) {
@@ -211,7 +209,7 @@ public final class DirectoryImage {
 
     private List<Path> children(Path directory) throws IOException {
       try (Stream<Path> listed = Files.list(directory)) {
-        // However many there are, no more names than that are read, and nothing else of them.
+        // Stop listing just past the limit, so that a huge directory is rejected cheaply.
         List<Path> names = listed.limit(bounds.files() - entries.size() + 1L).toList();
         checkCount(entries.size() + names.size());
         return names;
@@ -275,11 +273,11 @@ public final class DirectoryImage {
   }
 
   /**
-   * Makes the directory again; leaves the stream open.
+   * Extracts an image, leaving the stream open.
    *
-   * @param directory where to; it must be there and empty
-   * @throws IOException with one line if the image is damaged, leads out of the directory or is
-   *     larger than the bounds; what was written by then is left
+   * @param directory an existing, empty directory
+   * @throws IOException with a one-line message if the image is corrupt, escapes the directory or
+   *     exceeds the limits; files already written remain
    */
   public static void unpack(InputStream image, Path directory, Bounds bounds) throws IOException {
     CheckedInputStream checked = new CheckedInputStream(image, new CRC32C());
@@ -291,31 +289,30 @@ public final class DirectoryImage {
       throw damaged("checksum mismatch");
     }
     FileTimes.apply(image, made);
-    // Last, and children first: a directory without the right to write could not be filled.
+    // Set modes last, children first, because a read-only directory cannot be populated.
     for (Entry each : modes) {
       setMode(each.path(), each.mode());
     }
   }
 
   /**
-   * A file that was left in its image.
+   * A file that was skipped during extraction and remains in the image.
    *
-   * @param name relative to the directory
-   * @param position of its first byte in the image
+   * @param name the path relative to the directory
+   * @param position the offset of its first byte in the image
    * @param bytes its size
    */
   public record Left(String name, long position, long bytes) {}
 
   /**
-   * Makes the directory again, without some of its files: whoever wants those reads them where they
-   * lie. What is left is not read, so that no checksum is compared: the image must be known to be
-   * sound.
+   * Extracts an image except for selected files, which the caller can read in place. The checksum
+   * is not verified, so the image must be known to be intact.
    *
-   * @param image read from its position on
-   * @param directory as for {@link #unpack(InputStream, Path, Bounds)}
-   * @param leaves whether a file of this name and size is left
-   * @return what was left, in the order of the image
-   * @throws IOException as {@link #unpack(InputStream, Path, Bounds)}
+   * @param image read from its current position
+   * @param directory an existing, empty directory
+   * @param leaves returns true for the name and size of a file to skip
+   * @return the skipped files, in image order
+   * @throws IOException as for {@link #unpack(InputStream, Path, Bounds)}
    */
   public static List<Left> unpack(
       SeekableByteChannel image, Path directory, Bounds bounds, BiPredicate<String, Long> leaves)
@@ -341,15 +338,15 @@ public final class DirectoryImage {
     return left;
   }
 
-  /** What the file {@link #OLDER} says of an image. */
+  /** Returns the content of an {@link #OLDER} file that refers to this base image. */
   public static byte[] older(Blob image) {
     return (image.sha256() + " " + image.bytes()).getBytes(StandardCharsets.US_ASCII);
   }
 
   /**
-   * On which older image this one builds, or null; also for what is no image.
+   * Returns the base of an incremental image, or null for any other data.
    *
-   * @param image of which some hundred bytes are read
+   * @param image a stream from which a few hundred bytes are read
    */
   public static Blob older(InputStream image) throws IOException {
     DataInputStream head =
@@ -369,7 +366,7 @@ public final class DirectoryImage {
     }
   }
 
-  /** Told of each file before its bytes are read. */
+  /** Decides, before a file's content is read, whether to skip the file. */
   private interface Leaving {
     Leaving NOTHING = (name, size) -> false;
 
@@ -377,17 +374,17 @@ public final class DirectoryImage {
   }
 
   /**
-   * Puts what is in the image into a directory that others use: all of it or, when the image is
-   * damaged, nothing. Files of the same name are replaced, each at once.
+   * Extracts an image into a directory that may be in use, replacing each existing file atomically.
+   * A corrupt image changes nothing.
    *
-   * @param id no two with the same are unpacked there at once; what a crash has left of one goes
-   *     with the next
-   * @throws IOException as {@link #unpack}
+   * @param id names the staging directory and must be unique among concurrent calls. Leftovers from
+   *     a crashed call with the same id are deleted
+   * @throws IOException as for {@link #unpack}
    */
   public static void unpackOver(InputStream image, Path directory, String id) throws IOException {
     Path apart = directory.resolve("." + id + ".part");
     Trees.delete(apart);
-    // Private files have other modes until they are whole.
+    // Keep the staging directory private, because files get their final modes only at the end.
     Files.createDirectory(
         apart, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     try {
@@ -399,19 +396,19 @@ public final class DirectoryImage {
   }
 
   /**
-   * Whether {@link #unpack} will take it, as far as that can be told without its files' bytes: they
-   * are passed over, so a large image costs hardly more than a small one.
+   * Validates an image's structure and size. File contents are skipped, so this is cheap even for a
+   * large image.
    *
-   * @throws IOException what {@link #unpack} would say
+   * @throws IOException with the error that {@link #unpack} would report
    */
   public static void check(InputStream image, Bounds bounds) throws IOException {
     read(new DataInputStream(image), null, bounds, Leaving.NOTHING, new ArrayList<>());
   }
 
   /**
-   * The names of the files in it.
+   * Returns the names of the regular files in an image.
    *
-   * @throws IOException as {@link #check}
+   * @throws IOException as for {@link #check}
    */
   public static Set<String> files(InputStream image) throws IOException {
     Set<String> names = new HashSet<>();
@@ -425,11 +422,11 @@ public final class DirectoryImage {
   }
 
   /**
-   * Reads up to the end mark.
+   * Reads the entries up to the end marker.
    *
-   * @param directory what is read is made there; null: it is only looked at
-   * @param made receives the directories and files that are created, in order
-   * @return the directories and files with the modes that they are still to get
+   * @param directory where to create the entries, or null to only validate them
+   * @param made receives the created directories and files, in order
+   * @return the entries whose modes have yet to be set
    */
   private static Deque<Entry> read(
       DataInputStream in, Path directory, Bounds bounds, Leaving leaving, List<Path> made)
@@ -490,7 +487,10 @@ public final class DirectoryImage {
     }
   }
 
-  /** Where it is to be made; null when nothing is. */
+  /**
+   * Validates an entry's name and resolves it against the directory. Returns null if the directory
+   * is null.
+   */
   private static Path place(Path directory, String name, Set<String> directories)
       throws IOException {
     if (name.indexOf('\0') >= 0) {
@@ -503,7 +503,8 @@ public final class DirectoryImage {
       throw damaged("a path points outside the directory");
     }
     Path parent = relative.getParent();
-    // Only what this image made as a directory: never through one of its links.
+    // The parent must be a directory from this image, so that nothing is written through a symbolic
+    // link.
     if (parent != null && !directories.contains(parent.toString())) {
       throw damaged("the parent directory of a path is missing");
     }
@@ -538,7 +539,7 @@ public final class DirectoryImage {
     return new IOException("the file archive is corrupt: " + how);
   }
 
-  /** Reads out the entries one after the other. */
+  /** Encodes the entries lazily as the image is read. */
   private static final class Packing extends InputStream {
     private final Deque<Entry> entries;
     private final CRC32C checksum = new CRC32C();
@@ -577,7 +578,7 @@ public final class DirectoryImage {
       return count;
     }
 
-    /** Goes to the next piece; false at the end. */
+    /** Advances to the next entry header or file content. Returns false at the end of the image. */
     private boolean next() throws IOException {
       current.close();
       if (file != null) {

@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Deletes and moves directories with all that is in them. */
+/** Deletes and merges directory trees. */
 public final class Trees {
   private static final Set<PosixFilePermission> OWN = PosixFilePermissions.fromString("rwx------");
 
   private Trees() {}
 
-  /** Deletes it, if it is there; never follows a link. */
+  /** Deletes a tree if it exists, without following symbolic links. */
   public static void delete(Path root) throws IOException {
     delete(root, true);
   }
 
-  /** Deletes all that is in it, and leaves the directory itself, which must be there. */
+  /** Deletes the content of an existing directory, but not the directory itself. */
   public static void empty(Path directory) throws IOException {
     delete(directory, false);
   }
@@ -40,7 +40,7 @@ public final class Trees {
           @Override
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
               throws IOException {
-            // A program may have taken the right to list or change away.
+            // A task may have removed the directory's read or write permission.
             if (isLocked(directory)) {
               Files.setPosixFilePermissions(directory, OWN);
             }
@@ -54,7 +54,7 @@ public final class Trees {
             return FileVisitResult.CONTINUE;
           }
 
-          /** Also told of a directory that can't be listed. */
+          /** Also called for a directory that cannot be listed. */
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure)
               throws IOException {
@@ -80,14 +80,17 @@ public final class Trees {
         });
   }
 
-  /** By its mode: the kernel would say for root, who may act for another user here. */
+  /**
+   * Checks the mode bits, because an access check would apply to root even while root acts for
+   * another user.
+   */
   private static boolean isLocked(Path directory) throws IOException {
     return !Files.getPosixFilePermissions(directory, LinkOption.NOFOLLOW_LINKS).containsAll(OWN);
   }
 
   /**
-   * Moves all that is in one directory into another of the same file system, each file at once:
-   * nobody sees half of one. A file that is there is replaced, a directory is filled up.
+   * Moves a directory's content into another directory on the same file system. Each file is moved
+   * atomically. Existing files are replaced, and existing directories are merged.
    */
   static void merge(Path from, Path into) throws IOException {
     if (isLocked(from)) {
@@ -108,7 +111,10 @@ public final class Trees {
     }
   }
 
-  /** Who may not write into a directory may not give it another parent either. */
+  /**
+   * Moves a path, temporarily making a directory writable if necessary, which changing its parent
+   * requires.
+   */
   private static void move(Path from, Path to, boolean locked) throws IOException {
     Set<PosixFilePermission> modes = locked ? Files.getPosixFilePermissions(from) : OWN;
     if (locked) {

@@ -1,2 +1,5 @@
-/** Directories on their way from one machine to another: checkpoints, inputs and results. */
+/**
+ * The archive format in which checkpoints, input files and result files are transferred between
+ * machines.
+ */
 package dev.mosey.protocol.image;

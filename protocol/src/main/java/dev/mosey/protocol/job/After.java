@@ -7,22 +7,22 @@ import dev.mosey.protocol.id.JobId;
 /**
  * A dependency on another job.
  *
- * @param kind what must have come of it
- * @param job on which this one waits; of the same home or of another
+ * @param kind the required outcome
+ * @param job the job to wait for, which may belong to another home
  */
 public record After(Kind kind, JobId job) {
-  /** What must have come of the other job. */
+  /** The outcome that satisfies a dependency. */
   public enum Kind {
-    /** It ended well; when it fails, what hangs on it is cancelled. */
+    /** The job must succeed. If it fails, the dependent job is cancelled. */
     @JsonProperty("ok")
     OK,
-    /** It ended, however. */
+    /** The job must finish, with any outcome. */
     @JsonProperty("any")
     ANY,
-    /** Element n waits for element n of the other array, which must have ended well. */
+    /** Array task n waits for task n of the other array to succeed. */
     @JsonProperty("each")
     EACH,
-    /** A wish that this version does not know: such a submit is refused. */
+    /** A kind from a newer version. A submission that uses it is rejected. */
     @JsonEnumDefaultValue
     @JsonProperty("unknown")
     UNKNOWN

@@ -10,30 +10,32 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The indices of an array of tasks, {@code FIRST-LAST[:STEP][%MAX]}, or a list of such ranges and
- * of single indices: {@code 1,5,7-9}. A list is kept in its order, and each index once.
+ * The indices of a job array: {@code FIRST-LAST[:STEP][%MAX]}, or a list of ranges and single
+ * indices such as {@code 1,5,7-9}. A list is sorted and deduplicated.
  *
- * @param ranges one or more, in their order
- * @param atOnce how many may run at the same time; 0 = no bound
+ * @param ranges one or more ranges, in ascending order
+ * @param atOnce the maximum number of concurrent tasks, or 0 for no limit
  */
 public record ArraySpec(List<Range> ranges, int atOnce) {
   private static final Pattern SHAPE = Pattern.compile("([\\d,:-]+)(?:%(\\d{1,9}))?");
   private static final Pattern RANGE =
       Pattern.compile("(\\d{1,9})(?:-(\\d{1,9})(?::(\\d{1,9}))?)?");
 
-  /** A list is brought into its order index by index: so it has a bound, which a range has not. */
+  /**
+   * A list is expanded in order to sort it, so its size is limited, unlike that of a single range.
+   */
   private static final int LISTED_MOST = 1_000_000;
 
   /**
-   * Neighbours in it, evenly apart.
+   * A range of evenly spaced indices.
    *
-   * @param first smallest index, 0 or more
-   * @param last largest index allowed, at least {@code first}
-   * @param step distance between indices, 1 or more
-   * @param before how many indices are in the ranges before it
+   * @param first the smallest index, at least 0
+   * @param last the inclusive upper bound, at least {@code first}
+   * @param step the distance between indices, at least 1
+   * @param before the number of indices in the preceding ranges
    */
   public record Range(int first, int last, int step, int before) {
-    /** Checks it. */
+    /** Validates the bounds and the step. */
     public Range {
       if (first < 0 || last < first || step < 1) {
         throw new IllegalArgumentException(
@@ -46,7 +48,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
       }
     }
 
-    /** How many indices there are. */
+    /** Returns the number of indices. */
     public int size() {
       return (last - first) / step + 1;
     }
@@ -58,15 +60,15 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     }
   }
 
-  /** One range. */
+  /** Creates an array with a single range. */
   public ArraySpec(int first, int last, int step, int atOnce) {
     this(List.of(new Range(first, last, step, 0)), atOnce);
   }
 
   /**
-   * Parses {@code 1-100}, {@code 0-90:10}, {@code 1-100%4}, {@code 1,5,7-9}.
+   * Parses forms such as {@code 1-100}, {@code 0-90:10}, {@code 1-100%4} and {@code 1,5,7-9}.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   @JsonCreator
   public static ArraySpec parse(String text) {
@@ -116,7 +118,7 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
         end++;
       }
       if (end - at == 2 && step > 1) {
-        end--; // two that are apart are no range, and the second may begin one
+        end--; // Keep two non-adjacent indices separate; the second may start a range.
       }
       ranges.add(new Range(indices[at], indices[end - 1], end - at == 1 ? 1 : step, at));
       at = end;
@@ -124,18 +126,18 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     return List.copyOf(ranges);
   }
 
-  /** How many tasks there are. */
+  /** Returns the number of tasks. */
   public int size() {
     return ranges.getLast().before + ranges.getLast().size();
   }
 
-  /** The user's index of the task at a position of 0 to size - 1. */
+  /** Returns the array index of the task at a zero-based position. */
   public int indexAt(int position) {
     Range range = ranges.get(rangeOf(position, false));
     return range.first + (position - range.before) * range.step;
   }
 
-  /** The position of a user's index, or -1 when the array has no such task. */
+  /** Returns the zero-based position of an array index, or -1 if the array has no such index. */
   public int positionOf(int index) {
     Range range = ranges.get(rangeOf(index, true));
     int distance = index - range.first;
@@ -144,14 +146,17 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
         : range.before + distance / range.step;
   }
 
-  /** How many of its indices are smaller than this number. */
+  /** Returns the number of indices that are smaller than this number. */
   public int below(long number) {
     Range range = ranges.get(rangeOf(number, true));
     int distance = (int) Math.min(number, range.last + 1L) - range.first;
     return range.before + Math.max(0, Math.ceilDiv(distance, range.step));
   }
 
-  /** The indices at these positions, the last among them, as {@code 1-9}, {@code 1-9:2}, 12. */
+  /**
+   * Formats the indices at an inclusive range of positions, such as {@code 1-9}, {@code 1-9:2} or
+   * {@code 12}.
+   */
   public List<String> indices(int from, int to) {
     List<String> texts = new ArrayList<>();
     for (int at = from; at <= to; ) {
@@ -163,7 +168,10 @@ public record ArraySpec(List<Range> ranges, int atOnce) {
     return texts;
   }
 
-  /** The last range that does not begin behind this index, or position; the first if none. */
+  /**
+   * Finds the last range that starts at or before this index or position, or the first range if
+   * there is none.
+   */
   private int rangeOf(long value, boolean isIndex) {
     int low = 0;
     int high = ranges.size() - 1;

@@ -3,29 +3,30 @@ package dev.mosey.protocol.job;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * That somebody is at the other end of a program's standard input, output and error: they are
- * passed through, and kept only where that is asked for.
+ * The settings of an interactive job, whose stdin, stdout and stderr are forwarded to and from a
+ * client. Output is stored only on request.
  *
- * @param now it starts at once on the best node, whatever the load, as a program does that is
- *     started by hand; otherwise it waits for its turn
- * @param terminal the terminal that its streams are, or null when they are pipes
- * @param pipes the client's own, which it gets where the host is on the same machine; or null
- * @param kept whether its home keeps a copy of what it writes, as of any job; null = no
- * @param beside it runs where this process does, in its directory and with its environment; or null
+ * @param now true to start immediately on the best node regardless of load, rather than wait in the
+ *     queue
+ * @param terminal the pseudo-terminal to allocate, or null to use pipes
+ * @param pipes the client's pipes, which the program uses directly if it runs on the same machine;
+ *     or null
+ * @param kept true if the home also stores the output; null means false
+ * @param beside the task whose host, directory and environment this program shares, or null
  */
 public record Attached(
     boolean now, Terminal terminal, Pipes pipes, Boolean kept, ProcessId beside) {
-  /** Whether what it writes goes to its home too. */
+  /** True if the home also stores the program's output. */
   public boolean goesHomeToo() {
     return Boolean.TRUE.equals(kept);
   }
 
   /**
-   * A terminal as it is at the start.
+   * The initial settings of a pseudo-terminal.
    *
-   * @param rows its height, 0 (unknown) to 65535
-   * @param columns its width, 0 (unknown) to 65535
-   * @param stderrApart whether standard error does not go there
+   * @param rows the height, from 0 (unknown) to 65535
+   * @param columns the width, from 0 (unknown) to 65535
+   * @param stderrApart true if stderr is not connected to the terminal
    */
   public record Terminal(int rows, int columns, boolean stderrApart) {}
 }

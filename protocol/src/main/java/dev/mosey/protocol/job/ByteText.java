@@ -8,9 +8,9 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Bytes that need not be text, as those of a variable, carried as text. What is UTF-8 is itself.
- * Any other byte is one half of a surrogate pair, U+DC80 to U+DCFF, which no text has alone and
- * which JSON can write.
+ * Represents arbitrary bytes, such as an environment variable, as a string without loss. Valid
+ * UTF-8 is decoded normally. Every other byte becomes an unpaired surrogate from U+DC80 to U+DCFF,
+ * which valid text never contains but JSON can carry.
  */
 public final class ByteText {
   private static final int ALONE = 0xdc00;
@@ -19,7 +19,7 @@ public final class ByteText {
 
   private ByteText() {}
 
-  /** The text that stands for these bytes. */
+  /** Decodes the bytes, escaping those that are not valid UTF-8. */
   public static String of(byte[] bytes) {
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -34,7 +34,7 @@ public final class ByteText {
     return out.flip().toString();
   }
 
-  /** The bytes for which this text stands. */
+  /** Returns the original bytes that the string represents. */
   public static byte[] bytes(String text) {
     if (isText(text)) {
       return text.getBytes(StandardCharsets.UTF_8);
@@ -52,7 +52,7 @@ public final class ByteText {
     return out.toByteArray();
   }
 
-  /** Whether it stands for text, and not for any other bytes. */
+  /** True if the string contains no escaped bytes. */
   public static boolean isText(String text) {
     return text.codePoints().noneMatch(ByteText::isByte);
   }

@@ -3,26 +3,26 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** Who froze a process, and so who thaws it. */
+/** The initiator of a freeze, which determines when the task is thawed. */
 public enum FrozenBy {
-  /** Somebody, by hand: it stays frozen until somebody lets it go on. */
+  /** A user froze the task, and it stays frozen until a user thaws it. */
   @JsonProperty("hand")
   HAND,
-  /** Its host, which had too much to do: it goes on as soon as there is room for it again. */
+  /** The host was overloaded. The task resumes when capacity is available. */
   @JsonProperty("load")
   LOAD,
-  /** Its host, which was short of memory: the same. */
+  /** The host was short of memory. The task resumes when capacity is available. */
   @JsonProperty("memory")
   MEMORY,
-  /** Its host, which was needed for whom it is there first: the same. */
+  /** The task was preempted for the host's owner, and resumes when capacity is available. */
   @JsonProperty("owner")
   OWNER,
-  /** One that this version does not know: treated as {@link #LOAD}. */
+  /** A value from a newer version, treated as {@link #LOAD}. */
   @JsonEnumDefaultValue
   @JsonProperty("unknown")
   UNKNOWN;
 
-  /** The word in JSON and lists. */
+  /** Returns the lower-case name used in JSON and lists. */
   public String word() {
     return name().toLowerCase(java.util.Locale.ROOT);
   }

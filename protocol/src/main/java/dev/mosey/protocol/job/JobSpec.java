@@ -9,46 +9,46 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What a person asked for, complete and checked; it never changes after the submit. Whatever is
- * large is a {@link Blob}.
+ * The complete, validated specification of a job, which never changes after submission. Large
+ * values are stored as {@link Blob}s.
  *
- * @param kind kind of body
- * @param name the job's name, shown in lists; may be empty
- * @param user who asked
- * @param command program and arguments; for a java program its arguments
- * @param cwd working directory, absolute
- * @param resources what one task needs
- * @param priority lower = sooner; 0 is urgent, 50 usual
- * @param array indices, or null for one task
- * @param entries one line per task ({@code --each-line}), or the command of each, or null
- * @param env the environment as a JSON object, or null for an empty one
- * @param stdin what is read on standard input, or null for nothing
- * @param stdoutFile where the home copies standard output to at the end, or null
- * @param stderrFile the same for standard error
- * @param timeLimitMillis 0 = none
- * @param graceMillis between SIGTERM and SIGKILL
- * @param leaseMillis how long a host may run it without hearing from its home
- * @param retries how often it may fail by itself and be run again
- * @param move how it may move
- * @param nodeLoss what becomes of it when its host is lost
- * @param lock the balancer leaves it where it is
- * @param on only on these nodes; empty = any
- * @param not never on these nodes
- * @param after dependencies; all must hold
- * @param beginMillis not before this time (epoch milliseconds); 0 = at once
- * @param jar the program's jar, or null
- * @param className the program's class in it, or null
- * @param checkpointMillis how often it is to be checkpointed while it runs; 0 = a command not at
- *     all, a java program as often as it pays
- * @param attached how its streams are passed through to whoever submitted it, or null
- * @param script what is run, as it was at submit, or null; {@code command} is then its file's name
- *     and its arguments
- * @param idleLimitMillis ended when it has neither computed nor written for so long; 0 = never
- * @param staging which files are brought to it and back, or null when it runs in {@code cwd} itself
- * @param notice a command line, or an http(s) address, that is told when all of it has ended; or
- *     null
- * @param slurm that it was written for Slurm, or null
- * @param retryMemory so many times as much memory it asks for each time it is run again, or null
+ * @param kind the kind of workload
+ * @param name the name shown in lists; may be empty
+ * @param user the submitter
+ * @param command the program and its arguments; only the arguments for a Java program
+ * @param cwd the absolute working directory
+ * @param resources the resources per task
+ * @param priority lower values run first; 0 is urgent and 50 is the default
+ * @param array the array indices, or null for a single task
+ * @param entries one input line ({@code --each-line}) or command per task, or null
+ * @param env the environment as a JSON object, or null if empty
+ * @param stdin the content of standard input, or null if empty
+ * @param stdoutFile the path to which the home copies stdout when a task finishes, or null
+ * @param stderrFile the equivalent path for stderr
+ * @param timeLimitMillis the run time limit, or 0 for none
+ * @param graceMillis the delay between SIGTERM and SIGKILL
+ * @param leaseMillis how long a host may run a task without hearing from the home
+ * @param retries the maximum number of retries after the program itself fails
+ * @param move the migration mode
+ * @param nodeLoss the action when a task's host is lost
+ * @param lock true if the balancer must not migrate the tasks
+ * @param on the only nodes on which the job may run; empty for any
+ * @param not the nodes on which the job must not run
+ * @param after the dependencies, all of which must be satisfied
+ * @param beginMillis the earliest start time in epoch milliseconds, or 0 for no delay
+ * @param jar the jar of a Java program, or null
+ * @param className the Java program's class, or null
+ * @param checkpointMillis the interval between periodic checkpoints; 0 means none for a command and
+ *     adaptive for a Java program
+ * @param attached the settings of an interactive job, or null
+ * @param script the script as it was at submission, or null; {@code command} then holds its file
+ *     name and arguments
+ * @param idleLimitMillis terminates a task after this long without CPU use or output; 0 for no
+ *     limit
+ * @param staging the files to stage in and out, or null if the job runs directly in {@code cwd}
+ * @param notice a command line or webhook URL to invoke when the job finishes, or null
+ * @param slurm the Slurm compatibility settings, or null
+ * @param retryMemory the factor by which the memory request grows on each retry, or null
  * @param origin the directory that a host must prove to see under {@code cwd}, or null if any
  *     directory with that path will do
  */
@@ -174,7 +174,7 @@ public record JobSpec(
         null);
   }
 
-  /** One that was not written for Slurm, and asks for the same memory each time it is run. */
+  /** Creates a job without Slurm settings or memory growth on retries. */
   public JobSpec(
       Kind kind,
       String name,
@@ -245,7 +245,7 @@ public record JobSpec(
         null);
   }
 
-  /** One whose user asks for nothing special. */
+  /** Creates a job with the defaults for all components after {@code className}. */
   public JobSpec(
       Kind kind,
       String name,
@@ -310,21 +310,21 @@ public record JobSpec(
         null);
   }
 
-  /** The blobs that a host needs before it can begin. */
+  /** Returns the blobs that a host must fetch before it starts a task. */
   public List<Blob> blobs() {
     return Stream.of(env, stdin, jar, script, staging == null ? null : staging.in())
         .filter(Objects::nonNull)
         .toList();
   }
 
-  /** How many tasks the job has. */
+  /** Returns the number of tasks. */
   public int tasks() {
     return array == null ? 1 : array.size();
   }
 
   /**
-   * Whether a repeated submit may be taken for this one: alike but for the environment, which is
-   * another in every shell, the time to begin, which may be relative, and the result of the
+   * True if the other specification counts as a retry of this submission. Ignores the environment,
+   * which differs between shells, the begin time, which may be relative, and the result of the
    * directory check.
    */
   public boolean asksTheSameAs(JobSpec other) {
@@ -334,14 +334,14 @@ public record JobSpec(
   }
 
   /**
-   * As the host of one of its tasks is told: it runs this command, and needs to know nothing of the
-   * others. Hosts of older versions can't read a list of indices.
+   * Returns the specification to send to one task's host, with that task's command and without the
+   * array. Older hosts cannot parse index lists.
    */
   public JobSpec ofTask(List<String> words) {
     return with(words, null, null, env, beginMillis, resources, origin);
   }
 
-  /** The same that asks for so much memory. */
+  /** Returns a copy with this memory request. */
   public JobSpec withMemory(double megabytes) {
     SortedMap<String, Double> asked = new TreeMap<>(resources.amounts());
     asked.put(Resources.MEMORY_MB, megabytes);
@@ -399,17 +399,22 @@ public record JobSpec(
         newOrigin);
   }
 
-  /** Whether it starts at once, whatever the load. */
+  /** True if the job starts immediately, regardless of load. */
   public boolean startsNow() {
     return attached != null && attached.now();
   }
 
-  /** How it moves in fact: what is attached only with its streams, and so as a whole. */
+  /**
+   * Returns the effective migration mode. An attached job can only migrate live, because it must
+   * keep its streams.
+   */
   public MoveMode movesBy() {
     return attached == null || move == MoveMode.LIVE ? move : MoveMode.NEVER;
   }
 
-  /** Whether it knows nothing of moves, and is moved all the same. */
+  /**
+   * True if the job is a command that migrates transparently, without the program's cooperation.
+   */
   public boolean movesAsItIs() {
     return kind == Kind.COMMAND && move == MoveMode.LIVE;
   }
@@ -435,7 +440,7 @@ public record JobSpec(
         && (origin == null || origin.exclusionOf(node) == null);
   }
 
-  /** Whether what a lost host ran is run again. */
+  /** True if a task runs again after its host is lost. */
   public boolean restartsWhenLost() {
     return nodeLoss == NodeLoss.RESTART;
   }

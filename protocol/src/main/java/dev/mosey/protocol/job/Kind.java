@@ -3,15 +3,15 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** What kind of body a process has. */
+/** The kind of workload that a job runs. */
 public enum Kind {
-  /** Any program of the operating system. */
+  /** An ordinary executable. */
   @JsonProperty("command")
   COMMAND,
-  /** A program in a jar against {@code dev.mosey.program}. */
+  /** A Java program that implements the {@code dev.mosey.program} API. */
   @JsonProperty("java")
   JAVA,
-  /** A kind that this version does not know: such a job is refused. */
+  /** A kind from a newer version. Such a job is rejected. */
   @JsonEnumDefaultValue
   @JsonProperty("unknown")
   UNKNOWN

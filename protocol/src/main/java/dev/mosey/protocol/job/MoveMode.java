@@ -3,34 +3,37 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** How a process may move. */
+/** How a task may migrate. */
 public enum MoveMode {
-  /** It stays where it started. */
+  /** The task never migrates. */
   @JsonProperty("never")
   NEVER,
-  /** It may begin again elsewhere; what it has done is done again. */
+  /** The task may be restarted on another node, losing its progress. */
   @JsonProperty("restart")
   RESTART,
   /**
-   * Asked by SIGTERM it saves into its checkpoint directory and exits with 85; it goes on from
-   * there.
+   * On SIGTERM, the program saves its state to its checkpoint directory and exits with status 85.
+   * It resumes from that directory.
    */
   @JsonProperty("checkpoint")
   CHECKPOINT,
-  /** Its state travels: of a java program between two steps, of a command at any moment. */
+  /**
+   * Mosey transfers the running state: between two steps for a Java program, or at any time for a
+   * command.
+   */
   @JsonProperty("live")
   LIVE,
-  /** A mode that this version does not know: treated as {@link #NEVER}. */
+  /** A mode from a newer version, treated as {@link #NEVER}. */
   @JsonEnumDefaultValue
   @JsonProperty("unknown")
   UNKNOWN;
 
-  /** Whether it can be packed so that nothing of what it has done is lost. */
+  /** True if the task can be checkpointed without losing progress. */
   public boolean saves() {
     return this == CHECKPOINT || this == LIVE;
   }
 
-  /** Whether a process of this mode can go to another node at all. */
+  /** True if this mode allows migration. */
   public boolean moves() {
     return this == RESTART || this == CHECKPOINT || this == LIVE;
   }

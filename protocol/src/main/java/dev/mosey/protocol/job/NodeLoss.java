@@ -3,15 +3,17 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** What becomes of a process whose host is lost. */
+/** The action to take for a task whose host is lost. */
 public enum NodeLoss {
-  /** It runs again, from its last checkpoint or from the beginning: at least once. */
+  /**
+   * Run the task again, from its last checkpoint or from the beginning (at-least-once execution).
+   */
   @JsonProperty("restart")
   RESTART,
-  /** It is {@code lost}: at most once. */
+  /** Mark the task as {@code lost} (at-most-once execution). */
   @JsonProperty("fail")
   FAIL,
-  /** A wish that this version does not know: treated as {@link #FAIL}, which runs nothing twice. */
+  /** A value from a newer version, treated as {@link #FAIL} so that nothing runs twice. */
   @JsonEnumDefaultValue
   @JsonProperty("unknown")
   UNKNOWN

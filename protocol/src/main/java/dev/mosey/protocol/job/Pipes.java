@@ -5,19 +5,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The pipes that are the standard streams of a client. A host on the same machine gives them to the
- * program itself, as a shell would; then nothing has to carry what goes through them.
+ * Identifies the pipes that are a client's standard streams. A host on the same machine connects
+ * the program directly to them, as a shell would, which avoids forwarding the data.
  *
- * @param machine which boot of which machine, and who sees whom there
- * @param pid the client's process
- * @param in its standard input by the kernel's name, like {@code pipe:[123]}; null = it is no pipe
- * @param out the same of its standard output
- * @param err the same of its standard error
+ * @param machine the client's boot id and pid namespace
+ * @param pid the client's process id
+ * @param in the kernel's name for the client's stdin, such as {@code pipe:[123]}, or null if it is
+ *     not a pipe
+ * @param out the equivalent for stdout
+ * @param err the equivalent for stderr
  */
 public record Pipes(String machine, long pid, String in, String out, String err) {
   private static final String KIND = "pipe:[";
 
-  /** Those of a process of this machine; null when it has none. */
+  /** Returns the pipes of a local process, or null if it has none. */
   public static Pipes of(long pid) {
     String in = name(pid, 0);
     String out = name(pid, 1);
@@ -26,22 +27,25 @@ public record Pipes(String machine, long pid, String in, String out, String err)
     return machine == null ? null : new Pipes(machine, pid, in, out, err);
   }
 
-  /** By which a process here can open its standard input; null when it can't. */
+  /** Returns the local path of the client's stdin pipe, or null if it is not accessible. */
   public Path pathIn() {
     return path(0, in);
   }
 
-  /** The same of its standard output. */
+  /** Returns the local path of the client's stdout pipe, or null if it is not accessible. */
   public Path pathOut() {
     return path(1, out);
   }
 
-  /** The same of its standard error. */
+  /** Returns the local path of the client's stderr pipe, or null if it is not accessible. */
   public Path pathErr() {
     return path(2, err);
   }
 
-  /** The number of the process may be another's by now: what it has there must be the same. */
+  /**
+   * Returns the descriptor's path only if it still refers to the same pipe, because the pid may
+   * have been reused.
+   */
   private Path path(int descriptor, String name) {
     boolean same =
         name != null

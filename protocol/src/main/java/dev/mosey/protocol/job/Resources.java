@@ -12,34 +12,36 @@ import java.util.TreeMap;
 import java.util.function.DoubleBinaryOperator;
 
 /**
- * A map from the name of a resource to an amount: requests, slots and reservations are all such
- * maps. Absent means 0. Amounts are kept to a thousandth, so that sums come out even.
+ * An immutable map from resource names to amounts, used for requests, capacities and reservations.
+ * An absent name means 0. Amounts are rounded to three decimals, so that sums do not accumulate
+ * floating-point error.
  *
- * <p>A label is a resource that nobody uses up: a node that bears it has {@link #PLENTY} of it, and
- * a job that wants it asks for 1. So whatever heeds resources heeds labels.
+ * <p>A label is modelled as an inexhaustible resource: a node with the label has {@link #PLENTY} of
+ * it, and a job requests 1. Any code that checks resources therefore also checks labels.
  *
- * @param amounts by name, sorted; never negative in a request, possibly so in a difference
+ * @param amounts the amounts, sorted by name; never negative in a request, but possibly in a
+ *     difference
  */
 public record Resources(@JsonValue SortedMap<String, Double> amounts) {
-  /** Processor cores; fractions are allowed. */
+  /** CPU cores; fractions are allowed. */
   public static final String CORES = "cores";
 
   /** Memory in MiB. */
   public static final String MEMORY_MB = "memory_mb";
 
-  /** The label of nodes that move any program while it runs, and take it in. */
+  /** The label of nodes that can send and receive any program by live migration. */
   public static final String MOVES_ANY = "live";
 
-  /** So much of a label has a node that bears it. */
+  /** The effectively unlimited amount that a node has of each of its labels. */
   public static final double PLENTY = 1e9;
 
-  /** Nothing that is used up has a colon in its name. */
+  /** The name of a consumable resource never contains a colon. */
   private static final String LABEL = "label:";
 
-  /** Nothing at all. */
+  /** The empty set of resources. */
   public static final Resources NONE = new Resources(new TreeMap<>());
 
-  /** Copies and rounds; entries of 0 are dropped. */
+  /** Copies and rounds the amounts, and drops those that are 0. */
   public Resources {
     SortedMap<String, Double> kept = new TreeMap<>();
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
@@ -51,53 +53,56 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
     amounts = Collections.unmodifiableSortedMap(kept);
   }
 
-  /** From any map, as JSON brings it. */
+  /** Creates an instance from an unsorted map. */
   @JsonCreator
   public static Resources of(Map<String, Double> amounts) {
     return new Resources(new TreeMap<>(amounts));
   }
 
-  /** The usual two: cores, and memory in MiB. */
+  /** Creates an instance with only cores and memory in MiB. */
   public static Resources of(double cores, double memoryMb) {
     return of(Map.of(CORES, cores, MEMORY_MB, memoryMb));
   }
 
-  /** The same with so much of each of these labels. */
+  /** Returns a copy with the given amount of each label. */
   public Resources withLabels(Collection<String> labels, double each) {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     labels.forEach(label -> result.put(LABEL + label, each));
     return new Resources(result);
   }
 
-  /** The same without labels, and without what a node says of its kind. */
+  /**
+   * Returns a copy with only the consumable resources, without labels and machine compatibility
+   * entries.
+   */
   public Resources withoutLabels() {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     return result.keySet().removeIf(name -> name.contains(":")) ? new Resources(result) : this;
   }
 
-  /** The labels in it. */
+  /** Returns the names of the labels. */
   public List<String> labels() {
     return amounts.keySet().stream().map(Resources::labelIn).filter(Objects::nonNull).toList();
   }
 
-  /** Whether a resource can be called so; labels have names of their own. */
+  /** True if the text is a valid resource name. Labels follow different rules. */
   public static boolean isName(String text) {
     return text.matches("[a-z][a-z0-9_]{0,62}");
   }
 
-  /** Whether a label can be called so. */
+  /** True if the text is a valid label. */
   public static boolean isLabel(String text) {
     return text.matches("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
   }
 
-  /** The label that is this resource, or null when it is none. */
+  /** Returns the label that a resource name encodes, or null if it is not a label. */
   public static String labelIn(String resource) {
     return resource.startsWith(LABEL) ? resource.substring(LABEL.length()) : null;
   }
 
   /**
-   * What of this request a node lacks that has so much in all, busy or not; null when nothing. Of
-   * labels and of what nodes name themselves only: cores and memory can be overdrawn.
+   * Describes the first requested label or resource that exceeds a node's total, or returns null if
+   * there is none. Ignores cores and memory, which can be oversubscribed.
    */
   public String lackedBy(Resources all) {
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
@@ -110,39 +115,39 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
     return null;
   }
 
-  /** The amount of one resource; 0 when absent. */
+  /** Returns the amount of a resource, or 0 if it is absent. */
   public double get(String name) {
     return amounts.getOrDefault(name, 0.0);
   }
 
-  /** Cores. */
+  /** Returns the number of cores. */
   public double cores() {
     return get(CORES);
   }
 
-  /** MiB of memory. */
+  /** Returns the memory in MiB. */
   public double memoryMb() {
     return get(MEMORY_MB);
   }
 
-  /** Sum by name. */
+  /** Returns the per-resource sum. */
   public Resources plus(Resources other) {
     return combine(other, Double::sum);
   }
 
-  /** Difference by name; may be negative. */
+  /** Returns the per-resource difference, which may be negative. */
   public Resources minus(Resources other) {
     return combine(other, (a, b) -> a - b);
   }
 
-  /** By name the lesser of both, and never below 0. */
+  /** Returns the per-resource minimum, with negative amounts raised to 0. */
   public Resources least(Resources other) {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     result.replaceAll((name, amount) -> Math.max(0, Math.min(amount, other.get(name))));
     return new Resources(result);
   }
 
-  /** Whether a request of this size fits into {@code free}, resource by resource. */
+  /** True if no amount in this request exceeds the amount in {@code free}. */
   public boolean fits(Resources free) {
     for (Map.Entry<String, Double> entry : amounts.entrySet()) {
       if (entry.getValue() > free.get(entry.getKey())) {
@@ -152,7 +157,7 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
     return true;
   }
 
-  /** So many times as much. */
+  /** Returns a copy with every amount multiplied by the factor. */
   public Resources times(int factor) {
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     result.replaceAll((name, amount) -> amount * factor);
@@ -161,7 +166,7 @@ public record Resources(@JsonValue SortedMap<String, Double> amounts) {
 
   private Resources combine(Resources other, DoubleBinaryOperator operator) {
     if (other.amounts.isEmpty()) {
-      return this; // most requests say nothing
+      return this; // Fast path: most requests are empty.
     }
     SortedMap<String, Double> result = new TreeMap<>(amounts);
     other.amounts.forEach(

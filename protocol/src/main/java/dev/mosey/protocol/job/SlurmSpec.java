@@ -3,15 +3,16 @@ package dev.mosey.protocol.job;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * That a job was written for Slurm, and finds what it would find there: its {@code SLURM_...}
- * variables, and files of its output that grow while it runs, whose names are patterns as sbatch
- * has them. Without a file for standard error that goes where standard output goes.
+ * The compatibility settings of a job written for Slurm. Such a job gets the {@code SLURM_...}
+ * variables, and output files that are named by sbatch patterns and written while it runs. Without
+ * a separate file, stderr goes to the stdout file.
  *
- * @param signal sent to it before its time is up, or null
- * @param signalSeconds how long before, or null
- * @param batch whether the signal is for the script itself; else for what it has srun start
- * @param append whether its output goes behind what is in these files; else in its place
- * @param partition the one that was named, as it was typed; null for none
+ * @param signal the signal to send before the time limit, or null
+ * @param signalSeconds how long before the limit to send it, or null
+ * @param batch true to signal the batch script itself, rather than the steps that it starts with
+ *     srun
+ * @param append true to append to existing output files, rather than truncate them
+ * @param partition the partition exactly as the user gave it, or null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record SlurmSpec(

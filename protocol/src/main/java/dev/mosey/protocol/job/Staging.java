@@ -4,15 +4,15 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
- * That a command runs in a directory of its own, wherever it is, and needs no other: its files are
- * brought there and back.
+ * The file staging settings of a command that runs in a private directory on its host. Input files
+ * are copied in and result files are copied back, so no shared directory is needed.
  *
- * @param in the image of what is laid there before it begins, or null for nothing
- * @param out what it leaves behind, as patterns: relative to the directory, {@code *} within a name
- *     and {@code **} over all below
- * @param required whether it has failed when one of them names nothing; null: no
- * @param collected whether somebody comes for what it leaves where its directory is not at its
- *     home; else it has failed then; null: no
+ * @param in the archive to extract before the task starts, or null
+ * @param out the patterns of the result files, relative to the directory; {@code *} matches within
+ *     a name and {@code **} across directories
+ * @param required true to fail the task if a pattern matches nothing; null means false
+ * @param collected true if the client will fetch the results when the home lacks the job's
+ *     directory, which otherwise fails the task; null means false
  */
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 public record Staging(Blob in, List<String> out, Boolean required, Boolean collected) {
@@ -21,7 +21,7 @@ public record Staging(Blob in, List<String> out, Boolean required, Boolean colle
     out = out == null ? List.of() : List.copyOf(out);
   }
 
-  /** It may leave less than it is asked for. */
+  /** Creates settings under which missing result files are not an error. */
   public Staging(Blob in, List<String> out) {
     this(in, out, null, null);
   }

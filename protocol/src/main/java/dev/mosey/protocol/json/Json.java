@@ -25,12 +25,12 @@ import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.util.Collection;
 
 /**
- * The one way in which Mosey maps records: names in snake_case, times as ISO-8601, unknown fields
- * ignored and unknown enum values mapped to their default, so that an older version reads what a
- * newer one wrote.
+ * Defines Mosey's Jackson mapping: snake_case names and ISO-8601 times. Unknown fields are ignored
+ * and unknown enum values map to their default, so that older versions can read what newer ones
+ * write.
  */
 public final class Json {
-  /** For JSON; immutable by convention, safe to share. */
+  /** The shared JSON mapper. Thread-safe, and must not be reconfigured. */
   public static final ObjectMapper MAPPER = configure(new JsonMapper());
 
   private static final ObjectMapper STRICT =
@@ -45,7 +45,7 @@ public final class Json {
 
   private Json() {}
 
-  /** A mapper with the same rules for another format, for instance CBOR. */
+  /** Creates a mapper with the same rules for another format, such as CBOR. */
   public static ObjectMapper mapper(JsonFactory factory) {
     return configure(new ObjectMapper(factory));
   }
@@ -68,7 +68,7 @@ public final class Json {
     return mapper;
   }
 
-  /** Serializes a value of our own. */
+  /** Serializes a value to JSON. */
   public static byte[] bytes(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
@@ -78,19 +78,19 @@ public final class Json {
   }
 
   /**
-   * Parses what somebody else wrote.
+   * Parses JSON, ignoring unknown fields.
    *
-   * @throws IllegalArgumentException with one sentence that says where it is wrong
+   * @throws IllegalArgumentException with a one-line message that locates the error
    */
   public static <T> T parse(byte[] json, Class<T> type) {
     return parse(MAPPER, json, type);
   }
 
   /**
-   * The same for what a person or a program of theirs wrote: unknown and repeated fields are wrong,
-   * and so is a number that would have to be rounded or read from a text.
+   * Parses user-supplied JSON. Rejects unknown and duplicate fields, and numbers that would need
+   * rounding or conversion from a string.
    *
-   * @throws IllegalArgumentException with one sentence that says where it is wrong
+   * @throws IllegalArgumentException with a one-line message that locates the error
    */
   public static <T> T parseStrictly(byte[] json, Class<T> type) {
     return parse(STRICT, json, type);
@@ -141,7 +141,7 @@ public final class Json {
         : " (line " + at.getLineNr() + ", column " + at.getColumnNr() + ")";
   }
 
-  /** What a record of ours said of its values, or null: that is for people already. */
+  /** Returns the user-facing message from a record's own validation, or null. */
   private static String own(JsonMappingException e) {
     return e.getCause() instanceof IllegalArgumentException refused && refused.getMessage() != null
         ? refused.getMessage().lines().findFirst().orElse(null)
@@ -175,7 +175,7 @@ public final class Json {
     return Collection.class.isAssignableFrom(type) ? "must be a list" : "must be an object";
   }
 
-  /** What can't be read as JSON at all, or not within the bounds of a number. */
+  /** Describes a syntax error, an exceeded parser limit or a number that is out of range. */
   private static String unreadable(JsonProcessingException e) {
     String said = e.getOriginalMessage() == null ? "" : e.getOriginalMessage();
     if (e instanceof InputCoercionException) {

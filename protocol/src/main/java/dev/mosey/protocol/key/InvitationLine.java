@@ -13,22 +13,23 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * What {@code moskey invite} prints and {@code moskey join} takes: the cluster's key and where to
- * find it, as one line to paste. Whoever sees the line can join: it is a secret.
+ * The line that {@code moskey invite} prints and {@code moskey join} reads, containing the cluster
+ * key and the seed addresses. It is a secret, because anyone who has it can join.
  *
- * <p>Format: {@code mosey1-} and base64url of: private key, certificate, token, number of seeds,
- * each seed, all with their lengths as two bytes before them; then the first six bytes of the
- * SHA-256 of what precedes.
+ * <p>The format is {@code mosey1-} followed by the base64url encoding of the private key, the
+ * certificate, the token, a two-byte seed count, the seeds and a checksum. Each variable-length
+ * field has a two-byte length prefix. The checksum is the first six bytes of the SHA-256 of the
+ * preceding bytes.
  *
- * @param key the cluster's key
- * @param seeds nodes to join, {@code HOST:PORT}
+ * @param key the cluster key
+ * @param seeds the nodes to join through, as {@code HOST:PORT}
  */
 public record InvitationLine(KeyMaterial key, List<String> seeds) {
   private static final String PREFIX = "mosey1-";
   private static final int CHECK_BYTES = 6;
   private static final int SEEDS_MOST = 100;
 
-  /** Copies the list. */
+  /** Copies the seeds and limits their number. */
   public InvitationLine {
     seeds = List.copyOf(seeds);
     if (seeds.size() > SEEDS_MOST) {
@@ -36,7 +37,7 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
     }
   }
 
-  /** The line, without spaces. */
+  /** Encodes the invitation as a single line without spaces. */
   public String line() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -57,9 +58,9 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
   }
 
   /**
-   * Parses what a person pasted; spaces and line breaks that a terminal put in are ignored.
+   * Parses a pasted line, ignoring any whitespace that a terminal inserted.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public static InvitationLine parse(String pasted) {
     String line = pasted.replaceAll("\\s", "");
@@ -115,7 +116,7 @@ public record InvitationLine(KeyMaterial key, List<String> seeds) {
     return bytes;
   }
 
-  /** Shows no secret. */
+  /** Omits the secret parts of the key. */
   @Override
   public String toString() {
     return "invitation with " + key + " to " + seeds;

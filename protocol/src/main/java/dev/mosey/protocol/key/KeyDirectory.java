@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The directory of the cluster's key: {@code cluster.pem} (private key and certificate) and {@code
- * token}, both of mode 600, and {@code run/} with a note for each node that runs here. While the
- * key is being changed, {@code changing/} has each key that is accepted, in a directory of its own.
+ * The directory that stores the cluster key. It contains {@code cluster.pem} (private key and
+ * certificate) and {@code token}, both with mode 600, and {@code run/} with a file for each running
+ * node. During key rotation, {@code changing/} has a subdirectory for each accepted key.
  *
- * @param path the directory; it need not exist
+ * @param path the directory, which need not exist
  */
 public record KeyDirectory(Path path) {
   private static final String PEM = "cluster.pem";
@@ -27,26 +27,26 @@ public record KeyDirectory(Path path) {
   private static final String LOCK = ".lock";
   private static final String CHANGING = "changing";
 
-  /** Makes a new key. */
+  /** A generator of cluster keys. */
   @FunctionalInterface
   public interface Maker {
     /**
-     * Makes one.
+     * Generates a new key.
      *
-     * @throws IOException with a sentence for the user
+     * @throws IOException with a user-facing message
      */
     KeyMaterial make() throws IOException;
   }
 
-  /** Where running nodes leave their notes. */
+  /** Returns the directory in which running nodes write their {@link RunNote}s. */
   public Path run() {
     return path.resolve("run");
   }
 
   /**
-   * The key, or empty when there is none.
+   * Reads the active key, or returns empty if there is none.
    *
-   * @throws IOException with a sentence for the user when it can't be read or is damaged
+   * @throws IOException with a user-facing message if the key is unreadable or corrupt
    */
   public Optional<KeyMaterial> read() throws IOException {
     if (!Files.exists(path.resolve(PEM)) || !Files.exists(path.resolve(TOKEN))) {
@@ -56,7 +56,8 @@ public record KeyDirectory(Path path) {
       KeyMaterial found =
           KeyMaterial.fromPem(
               Files.readString(path.resolve(PEM)), Files.readString(path.resolve(TOKEN)));
-      // The two files are not replaced at once: the token may be that of the key before.
+      // The two files are not replaced atomically, so during a rotation the token may belong to the
+      // previous key.
       Optional<KeyMaterial> whole = changing(found.fingerprint()).read();
       return whole.isPresent() ? whole : Optional.of(found);
     } catch (NoSuchFileException removedMeanwhile) {
@@ -68,10 +69,10 @@ public record KeyDirectory(Path path) {
   }
 
   /**
-   * Every key that is accepted with this directory: that of {@link #read}, which comes first, and
-   * while it is being changed another one. Empty when there is none.
+   * Returns all accepted keys: first the active one, then any other from a rotation in progress.
+   * Empty if there is no key.
    *
-   * @throws IOException with a sentence for the user when one can't be read or is damaged
+   * @throws IOException with a user-facing message if a key is unreadable or corrupt
    */
   public List<KeyMaterial> accepted() throws IOException {
     List<KeyMaterial> all = new ArrayList<>(read().stream().toList());
@@ -85,17 +86,17 @@ public record KeyDirectory(Path path) {
     return new KeyDirectory(path.resolve(CHANGING).resolve(fingerprint));
   }
 
-  /** The names of what is in a directory; none when it is not there. */
+  /** Lists a directory, treating a missing one as empty. */
   private static String[] names(Path directory) {
     String[] names = directory.toFile().list();
     return names == null ? new String[0] : names;
   }
 
   /**
-   * The key; makes it when there is none. Of several processes that come at once, one makes it and
-   * the others read what it made.
+   * Reads the key, generating it if there is none. A file lock ensures that concurrent processes
+   * get the same key.
    *
-   * @throws IOException with a sentence for the user
+   * @throws IOException with a user-facing message
    */
   public KeyMaterial readOrMake(Maker maker) throws IOException {
     Optional<KeyMaterial> present = read();
@@ -103,7 +104,7 @@ public record KeyDirectory(Path path) {
       return present.get();
     }
     createDirectory();
-    // A JVM can't lock one file twice, hence the monitor as well.
+    // A JVM cannot lock the same file twice, so its threads also need a monitor.
     synchronized (KeyDirectory.class) {
       try (FileChannel channel =
           FileChannel.open(
@@ -131,20 +132,20 @@ public record KeyDirectory(Path path) {
   }
 
   /**
-   * Puts this key there, in place of any other.
+   * Stores this key as the only accepted key.
    *
-   * @throws IOException when it can't be written
+   * @throws IOException if it cannot be written
    */
   public void write(KeyMaterial material) throws IOException {
     write(material, List.of(material));
   }
 
   /**
-   * Puts this key there, and has others accepted beside it. Several nodes may write the same at
-   * once.
+   * Stores the active key and the set of accepted keys. Several nodes may write the same keys
+   * concurrently.
    *
-   * @param accepted all that are, {@code shown} among them
-   * @throws IOException when they can't be written
+   * @param accepted all accepted keys, including {@code shown}
+   * @throws IOException if they cannot be written
    */
   public void write(KeyMaterial shown, Collection<KeyMaterial> accepted) throws IOException {
     List<String> changing = new ArrayList<>();
@@ -163,9 +164,9 @@ public record KeyDirectory(Path path) {
   }
 
   /**
-   * Takes the key away; notes and other files stay.
+   * Deletes the active key, leaving all other files.
    *
-   * @throws IOException when it can't be deleted
+   * @throws IOException if it cannot be deleted
    */
   public void delete() throws IOException {
     Files.deleteIfExists(path.resolve(TOKEN));
@@ -182,7 +183,7 @@ public record KeyDirectory(Path path) {
   private void put(KeyMaterial material) throws IOException {
     createDirectory();
     replace(path.resolve(PEM), material.pem());
-    // The token last: both files are there only when the key is complete.
+    // Write the token last: both files exist only once the key is complete.
     replace(path.resolve(TOKEN), material.token() + "\n");
   }
 

@@ -17,12 +17,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The cluster's key: who has it belongs to the cluster. Nodes prove it to each other by TLS, each
- * with the same certificate; tools show the token. Of two keys the one made later is the greater.
+ * The cluster key, whose possession grants membership. Nodes authenticate each other over TLS with
+ * the same certificate, and tools present the token. Keys are ordered by creation time.
  *
- * @param privateKey an elliptic-curve key, PKCS#8
- * @param certificate X.509, self-signed, DER
- * @param token what HTTP requests carry
+ * @param privateKey an elliptic-curve key in PKCS#8 format
+ * @param certificate a self-signed X.509 certificate in DER format
+ * @param token the bearer token for HTTP requests
  */
 public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
     implements Comparable<KeyMaterial> {
@@ -30,15 +30,15 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   private static final String CERTIFICATE = "CERTIFICATE";
   private static final int LINE = 64;
 
-  /** Both parts of the key pair as one PEM text, which other programs understand as well. */
+  /** Returns the private key and the certificate in standard PEM format. */
   public String pem() {
     return block(KEY, privateKey) + block(CERTIFICATE, certificate);
   }
 
   /**
-   * The opposite of {@link #pem}.
+   * Parses and validates the output of {@link #pem}.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public static KeyMaterial fromPem(String pem, String token) {
     KeyMaterial material =
@@ -52,9 +52,9 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   }
 
   /**
-   * The private key, parsed.
+   * Parses the private key.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public PrivateKey signer() {
     try {
@@ -65,9 +65,9 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
   }
 
   /**
-   * The certificate, parsed.
+   * Parses the certificate.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public X509Certificate x509() {
     try {
@@ -79,17 +79,19 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
     }
   }
 
-  /** By which people compare keys: the first 16 hexadecimal digits of the certificate's SHA-256. */
+  /**
+   * Returns the first 16 hex digits of the certificate's SHA-256, with which users compare keys.
+   */
   public String fingerprint() {
     return HexFormat.of().formatHex(sha256(certificate), 0, 8);
   }
 
-  /** The whole SHA-256 of the certificate, in hexadecimal digits: by it programs know a node. */
+  /** Returns the certificate's full SHA-256 in hex, with which clients authenticate nodes. */
   public String certificateDigest() {
     return HexFormat.of().formatHex(sha256(certificate));
   }
 
-  /** When it was made and its fingerprint: the id of a later key comes later in the alphabet. */
+  /** Returns the creation time and the fingerprint, so that ids sort from oldest to newest. */
   public String id() {
     return x509().getNotBefore().toInstant() + " " + fingerprint();
   }
@@ -138,7 +140,7 @@ public record KeyMaterial(byte[] privateKey, byte[] certificate, String token)
     return Arrays.hashCode(certificate);
   }
 
-  /** Says which key it is, never what it is. */
+  /** Identifies the key without revealing it. */
   @Override
   public String toString() {
     return "key " + fingerprint();

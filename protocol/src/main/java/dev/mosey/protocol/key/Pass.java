@@ -3,20 +3,21 @@ package dev.mosey.protocol.key;
 import java.time.Duration;
 
 /**
- * What the machine's node gives to a person on this machine, whom the kernel has named.
+ * The credentials that a node issues to a local user whom the kernel has identified on the login
+ * socket.
  *
- * @param user who that is
- * @param administrator whether they may steer what others have
- * @param token their own, for requests to any node
- * @param until when it ends, in seconds since 1970
- * @param node the node's name
- * @param url where it is asked
+ * @param user the user name
+ * @param administrator true if the user may manage other users' jobs
+ * @param token a personal token, valid on every node
+ * @param until the token's expiry time, in epoch seconds
+ * @param node the issuing node's name
+ * @param url the URL of that node's HTTP API
  */
 public record Pass(
     String user, boolean administrator, String token, long until, String node, String url) {
-  /** Where the machine's node is to be found by people on it. */
+  /** The default path of the login socket. */
   public static final String SOCKET = "/run/mosey/login";
 
-  /** The longest life of a token. */
+  /** The maximum lifetime of a token. */
   public static final Duration LONGEST = Duration.ofDays(366);
 }

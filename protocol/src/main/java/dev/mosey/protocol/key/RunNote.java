@@ -8,45 +8,47 @@ import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 
 /**
- * What a running node leaves in the key directory's {@code run/NAME.json}, so that tools of the
- * same user find it. Notes of nodes that ended without tidying up are ignored.
+ * The pid file that a running node writes to {@code run/NAME.json} in the key directory, so that
+ * the same user's tools can find it. Stale files are ignored.
  *
- * @param name the node
- * @param pid of its daemon
- * @param startedAtMillis when that process started, epoch milliseconds: a later process of the same
- *     number is another one
- * @param bootId of the machine at that time: a note may lie in a home directory that several
- *     machines share
- * @param url of its HTTP interface
- * @param here the same for tools on this machine, without TLS; null from the first release
+ * @param name the node's name
+ * @param pid the daemon's process id
+ * @param startedAtMillis the process's start time in epoch milliseconds, which guards against pid
+ *     reuse
+ * @param bootId the machine's boot id, because several machines may share the home directory
+ * @param url the URL of the HTTP API
+ * @param here the URL without TLS for local tools; null if written by the first release
  */
 public record RunNote(
     String name, long pid, long startedAtMillis, String bootId, String url, String here) {
   private static final long START_TOLERANCE_MILLIS = 2_000;
 
-  /** Behind the name in {@code /proc/PID/stat}. */
+  /**
+   * The index of the thread count among the fields after the command name in {@code
+   * /proc/PID/stat}.
+   */
   private static final int THREADS = 17;
 
-  /** One whose node has one address only. */
+  /** Creates a note without a separate local URL. */
   public RunNote(String name, long pid, long startedAtMillis, String bootId, String url) {
     this(name, pid, startedAtMillis, bootId, url, null);
   }
 
-  /** A note about this very process. */
+  /** Creates a note for the current process. */
   public static RunNote ofThisProcess(String name, String url, String here) {
     ProcessHandle self = ProcessHandle.current();
     return new RunNote(name, self.pid(), startOf(self), currentBootId(), url, here);
   }
 
-  /** Where tools on this machine ask it. */
+  /** Returns the URL that local tools should use. */
   public String nearest() {
     return here == null ? url : here;
   }
 
   /**
-   * Leaves the note.
+   * Writes the file atomically.
    *
-   * @throws IOException when it can't be written
+   * @throws IOException if it cannot be written
    */
   public void leave(KeyDirectory keys) throws IOException {
     Files.createDirectories(keys.run());
@@ -56,18 +58,18 @@ public record RunNote(
         written, file(keys), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** Takes the note away, unless it is another process's by now. */
+  /** Deletes the file, unless another process has replaced it. */
   public void remove(KeyDirectory keys) {
     try {
       if (read(file(keys)).filter(this::equals).isPresent()) {
         Files.deleteIfExists(file(keys));
       }
     } catch (IOException staysBehind) {
-      // Readers check that the process lives, so a note that stays behind does no harm.
+      // A stale file is harmless, because readers check that the process is alive.
     }
   }
 
-  /** Whether the process that left it still runs on this machine. */
+  /** True if the process that wrote this note is still running on this machine. */
   public boolean alive() {
     return currentBootId().equals(bootId)
         && ProcessHandle.of(pid)
@@ -86,9 +88,9 @@ public record RunNote(
   }
 
   /**
-   * Whether it has ended and nobody has asked how, as in containers without an init process. One
-   * that is just becoming another program looks the same for a moment, but has a second thread: the
-   * same reading must say both.
+   * True if the process has exited but was not reaped, as happens in containers without an init
+   * process. During {@code exec} a process briefly looks the same but has a second thread, so the
+   * state and the thread count must come from one read.
    */
   static boolean isZombie(String stat) {
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");

@@ -6,32 +6,35 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What one node says of itself, as it spreads by gossip.
+ * A node's load and capacity, as spread by gossip.
  *
- * @param host the node in its present session
- * @param seq grows with every report of this session; the higher one is fresher
- * @param ageMillis how old it was when sent on; each holder adds the time it kept it
- * @param load exported load: runnable work over (cores x speed); 1.0 = every core is busy once
- * @param speed relative to the standard core; 1.0 = standard
- * @param cores that may be used (limits of a container counted)
- * @param slots how many processes it would run at most
- * @param running how many run there now, reservations included
- * @param free resources not reserved
- * @param memoryTotalMb of the machine or container
- * @param memoryFreeMb available now
- * @param pressureCpu PSI some avg10 in percent, or -1 when it can't be read
- * @param pressureMemory the same for memory
- * @param pressureIo the same for io
- * @param mode {@code open}, {@code blocked}, {@code draining}, {@code full} (its disk); anything
- *     else is treated as blocked
- * @param waiting tasks waiting at this node's home
- * @param headPriority priority of the best of them; 0 when none waits
- * @param headAgeMillis how long the best of them has waited; 0 when none of them may start now
- * @param machine which kernel it runs on: nodes of one machine say the same word; null unknown
- * @param foreign the part of {@code load} that is other people's work: the same for all nodes of
- *     one machine, so that between them it must not count
- * @param swapTotalMb swap of the machine; 0 = none, or not known
- * @param swapFreeMb how much of it is free
+ * @param host the node and its current session
+ * @param seq increases with every report in this session
+ * @param ageMillis the report's age when it was last sent; each node adds the time for which it
+ *     held the report
+ * @param load the advertised load: runnable work divided by cores and speed; 1.0 means one runnable
+ *     task per core
+ * @param speed the speed of a core, where 1.0 is the reference core
+ * @param cores the usable cores, respecting container limits
+ * @param slots the maximum number of concurrent tasks
+ * @param running the number of running tasks, including reservations
+ * @param free the unreserved resources
+ * @param memoryTotalMb the total memory of the machine or container
+ * @param memoryFreeMb the available memory
+ * @param pressureCpu the PSI "some avg10" percentage for CPU, or -1 if unreadable
+ * @param pressureMemory the equivalent for memory
+ * @param pressureIo the equivalent for I/O
+ * @param mode {@code open}, {@code blocked}, {@code draining} or {@code full} (out of disk space);
+ *     any other value counts as blocked
+ * @param waiting the number of pending tasks in this node's queue
+ * @param headPriority the priority at the head of that queue; 0 if it is empty
+ * @param headAgeMillis how long the head of the queue has waited; 0 if no task is eligible to start
+ * @param machine identifies the running kernel, and is equal for nodes on one machine; null if
+ *     unknown
+ * @param foreign the part of {@code load} from processes outside Mosey, which must be ignored when
+ *     comparing nodes on one machine
+ * @param swapTotalMb the machine's swap space; 0 if none or unknown
+ * @param swapFreeMb the free swap space
  */
 public record LoadReport(
     HostId host,
@@ -56,7 +59,7 @@ public record LoadReport(
     double foreign,
     long swapTotalMb,
     long swapFreeMb) {
-  /** Of a machine without swap. */
+  /** Creates a report for a machine without swap. */
   public LoadReport(
       HostId host,
       long seq,
@@ -103,7 +106,10 @@ public record LoadReport(
         0);
   }
 
-  /** PSI some avg10 in percent by {@code cpu memory io}, without what can't be read. */
+  /**
+   * Returns the readable PSI "some avg10" percentages, keyed by {@code cpu}, {@code memory} and
+   * {@code io}.
+   */
   public Map<String, Double> pressure() {
     Map<String, Double> known = new LinkedHashMap<>();
     putKnown(known, "cpu", pressureCpu);
@@ -118,27 +124,29 @@ public record LoadReport(
     }
   }
 
-  /** Whether it takes guests. */
+  /** True if the node accepts guests. */
   public boolean open() {
     return "open".equals(mode);
   }
 
-  /** Whether it never runs guests; one that is closed has no slots either, until it opens. */
+  /**
+   * True if the node never runs tasks. A closed node also reports no slots, but only temporarily.
+   */
   public boolean hostsNothing() {
     return slots == 0 && open();
   }
 
-  /** The same report, so much older. */
+  /** Returns a copy whose age is increased by the given time. */
   public LoadReport aged(long millis) {
     return with(ageMillis + millis, load, running, free, mode);
   }
 
-  /** The same with what has come and gone since it was made. */
+  /** Returns a copy adjusted for the tasks that have arrived or left since the report was made. */
   public LoadReport counting(double loadNow, int runningNow, Resources freeNow) {
     return with(ageMillis, loadNow, runningNow, freeNow, mode);
   }
 
-  /** The same of a node that takes guests. */
+  /** Returns a copy with the mode {@code open}. */
   public LoadReport opened() {
     return with(ageMillis, load, running, free, "open");
   }

@@ -5,29 +5,29 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The tunes in force, cluster-wide. Of two sets the one with the higher version wins; of equal
- * versions the one set by the higher name.
+ * A version of the cluster-wide tunes. The higher version wins a conflict, and the higher node name
+ * breaks a tie.
  *
- * @param version grows with every change
- * @param by the node at which it was changed; null for the defaults
- * @param user who changed it there; null when that is not known
- * @param values only those that differ from their defaults, by name
+ * @param version increases with every change
+ * @param by the node at which the change was made; null for the defaults
+ * @param user the user who made the change; null if unknown
+ * @param values the tunes that differ from their defaults, by name
  */
 public record TuneSet(long version, NodeName by, String user, Map<String, String> values) {
-  /** All defaults. */
+  /** The initial version, in which every tune has its default. */
   public static final TuneSet DEFAULTS = new TuneSet(0, null, Map.of());
 
-  /** By nobody who is known. */
+  /** Creates a version whose author is unknown. */
   public TuneSet(long version, NodeName by, Map<String, String> values) {
     this(version, by, null, values);
   }
 
-  /** Copies, sorted. */
+  /** Makes a sorted, immutable copy of the values. */
   public TuneSet {
     values = java.util.Collections.unmodifiableMap(new TreeMap<>(values));
   }
 
-  /** Whether this one replaces {@code other}. */
+  /** True if this version supersedes {@code other}. */
   public boolean beats(TuneSet other) {
     if (version != other.version) {
       return version > other.version;

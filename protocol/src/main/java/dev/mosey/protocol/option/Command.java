@@ -7,10 +7,10 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
 /**
- * A program or one of its verbs: the one place that says what can be typed. Immutable; the methods
- * that take something return a copy that has it.
+ * Defines the syntax of a program or of a subcommand (called a verb in method names). Immutable:
+ * the builder methods return a modified copy.
  *
- * @param <R> what its verbs are given when they run
+ * @param <R> the context type that is passed to actions
  */
 public final class Command<R> {
   private final String name;
@@ -37,7 +37,7 @@ public final class Command<R> {
     this.summary = summary;
   }
 
-  /** A command of this name. */
+  /** Creates a command with a name and a one-line summary. */
   public static <R> Command<R> named(String name, String summary) {
     return new Command<>(name, summary);
   }
@@ -64,7 +64,7 @@ public final class Command<R> {
     return copy;
   }
 
-  /** With other names. */
+  /** Sets the command's aliases. */
   public Command<R> alias(String... others) {
     return with(copy -> copy.aliases = List.of(others));
   }
@@ -105,160 +105,169 @@ public final class Command<R> {
     return hiddenAliases;
   }
 
-  /** With paragraphs for help and manual page. */
+  /** Sets the description paragraphs for help and the manual page. */
   public Command<R> details(String... paragraphs) {
     return with(copy -> copy.details = List.of(paragraphs));
   }
 
-  /** With operands. */
+  /** Sets the positional arguments. */
   public Command<R> operands(Operand... all) {
     return with(copy -> copy.operands = List.of(all));
   }
 
-  /** With options; called again, it adds. */
+  /** Adds options to those already defined. */
   public Command<R> options(Option... more) {
     List<Option> all = new ArrayList<>(options);
     all.addAll(List.of(more));
     return with(copy -> copy.options = List.copyOf(all));
   }
 
-  /** With these options for itself and all its verbs, instead of help and version alone. */
+  /**
+   * Sets the global options, which also apply to all subcommands. The default is help and version.
+   */
   public Command<R> common(List<Option> all) {
     return with(copy -> copy.common = List.copyOf(all));
   }
 
-  /** With verbs. */
+  /** Sets the subcommands. */
   public Command<R> verbs(List<Command<R>> all) {
     return with(copy -> copy.verbs = List.copyOf(all));
   }
 
-  /** With examples. */
+  /** Sets the example command lines. */
   public Command<R> examples(String... lines) {
     return with(copy -> copy.examples = List.of(lines));
   }
 
-  /** With exit statuses other than the usual ones. */
+  /** Replaces the default exit statuses in help. Each has the form {@code 0:description}. */
   public Command<R> exits(String... statuses) {
     return with(copy -> copy.exits = List.of(statuses));
   }
 
-  /** Whoever types a name and a value where a verb should be is told of this {@code NAME=VALUE}. */
+  /**
+   * Sets the {@code NAME=VALUE} option to suggest when a user types a name and value instead of a
+   * subcommand.
+   */
   public Command<R> setsBy(Option option) {
     return with(copy -> copy.setting = option);
   }
 
   /**
-   * Of an option that is given again the last value counts, and an empty value is one: scripts put
-   * their own words after those of others, and variables that are not set. Else both are refused.
+   * Accepts empty option values, and repeated options of which the last wins; both are otherwise
+   * errors. This suits scripts that append overrides or expand unset variables.
    */
   public Command<R> lenient() {
     return with(copy -> copy.lenient = true);
   }
 
-  /** Takes everything from the first operand on as it is: a command line. */
+  /** Stops option parsing at the first operand, so that the rest can be another command line. */
   public Command<R> takesCommandLine() {
     return with(copy -> copy.stopsAtOperand = true);
   }
 
-  /** Takes words with a dash that would be options for operands: {@code -KILL}. */
+  /** Treats matching arguments, such as {@code -KILL}, as operands despite their leading dash. */
   public Command<R> takesWithDash(Predicate<String> which) {
     return with(copy -> copy.operandWithDash = which);
   }
 
-  /** With what it does; it returns the exit status. */
+  /** Sets the action, which returns the exit status. */
   public Command<R> does(ToIntFunction<R> what) {
     return with(copy -> copy.action = what);
   }
 
-  /** What is typed. */
+  /** Returns the command's primary name. */
   public String name() {
     return name;
   }
 
-  /** Other names. */
+  /** Returns the aliases that help lists. */
   public List<String> aliases() {
     return aliases;
   }
 
-  /** What it is for, in one line. */
+  /** Returns the one-line summary. */
   public String summary() {
     return summary;
   }
 
-  /** Paragraphs for help and manual page. */
+  /** Returns the description paragraphs for help and the manual page. */
   public List<String> details() {
     return details;
   }
 
-  /** In order. */
+  /** Returns the positional arguments, in order. */
   public List<Operand> operands() {
     return operands;
   }
 
-  /** Its own. */
+  /** Returns the command's own options, excluding the global ones. */
   public List<Option> options() {
     return options;
   }
 
-  /** Those that its verbs have too. */
+  /** Returns the global options, which also apply to subcommands. */
   public List<Option> common() {
     return common;
   }
 
-  /** Those of this program that a verb has too, by the names that the verb has not taken. */
+  /** Returns the global options for a subcommand, without the names that its own options shadow. */
   public List<Option> common(Command<?> verb) {
     List<String> taken = verb.options.stream().flatMap(option -> option.names().stream()).toList();
     return common.stream().map(option -> option.without(taken)).toList();
   }
 
-  /** Of a program. */
+  /** Returns the subcommands. */
   public List<Command<R>> verbs() {
     return verbs;
   }
 
-  /** Command lines. */
+  /** Returns the example command lines. */
   public List<String> examples() {
     return examples;
   }
 
-  /** Its exit statuses, {@code 0:done}; empty: the usual ones. */
+  /**
+   * Returns the exit statuses in the form {@code 0:description}, or an empty list for the defaults.
+   */
   public List<String> exits() {
     return exits;
   }
 
-  /** The option that sets something by its name; null when there is none. */
+  /** Returns the option given to {@link #setsBy}, or null. */
   public Option setting() {
     return setting;
   }
 
-  /** Whether an option may be given again, or without a value: {@link #lenient()}. */
+  /** True if options may be repeated or have empty values; see {@link #lenient()}. */
   public boolean isLenient() {
     return lenient;
   }
 
-  /** Whether everything from the first operand on is taken as it is. */
+  /** True if option parsing stops at the first operand. */
   public boolean stopsAtOperand() {
     return stopsAtOperand;
   }
 
-  /** Whether a word is an operand though it begins with a dash. */
+  /** True if the argument is an operand despite its leading dash. */
   public boolean isOperandWithDash(String word) {
     return operandWithDash.test(word);
   }
 
-  /** What it does; null for a program that needs a verb, or reads them itself. */
+  /**
+   * Returns the action, or null for a program that requires a subcommand or does its own dispatch.
+   */
   public ToIntFunction<R> action() {
     return action;
   }
 
-  /** Its name and its other names. */
+  /** Returns the primary name followed by the visible aliases. */
   public List<String> names() {
     List<String> names = new ArrayList<>(List.of(name));
     names.addAll(aliases);
     return names;
   }
 
-  /** Whether a typed word names it. */
+  /** True if the argument is this command's name or any of its aliases. */
   public boolean isCalled(String word) {
     return name.equals(word) || aliases.contains(word) || hiddenAliases.contains(word);
   }

@@ -2,9 +2,9 @@ package dev.mosey.protocol.option;
 
 import java.util.List;
 
-/** The options that several programs have. */
+/** The options shared by several programs. */
 public final class Common {
-  /** Which node to talk to. */
+  /** Selects the node to connect to. */
   public static final Option NODE =
       Option.value(
           "--node",
@@ -12,7 +12,7 @@ public final class Common {
           "Connect to this node, or try a comma-separated list in order (default: $MOSEY_NODE, then"
               + " your own running node, then http://127.0.0.1:7626).");
 
-  /** Where the cluster's key is. */
+  /** Selects the directory of the cluster key. */
   public static final Option KEY_DIR =
       Option.value(
               "--key-dir",
@@ -21,7 +21,7 @@ public final class Common {
                   + " ${XDG_CONFIG_HOME:-~/.config}/mosey).")
           .of(Values.DIRECTORY);
 
-  /** How to print. */
+  /** Selects the output format. */
   public static final Option OUTPUT =
       Option.value(
               "-o, --output",
@@ -30,24 +30,25 @@ public final class Common {
                   + " table).")
           .of(Values.words("table", "wide", "json", "quiet"));
 
-  /** JSON. */
+  /** Shorthand for JSON output. */
   public static final Option JSON = Option.flag("--json", "Print JSON; same as -o json.");
 
-  /** Help. */
+  /** Prints the help text. */
   public static final Option HELP = Option.flag("-h, --help", "Show this help.");
 
-  /** Version. */
+  /** Prints the version. */
   public static final Option VERSION = Option.flag("-V, --version", "Show the version.");
 
-  /** Those of the tools: all. */
+  /** The global options of the client tools. */
   public static final List<Option> ALL = List.of(NODE, KEY_DIR, OUTPUT, JSON, HELP, VERSION);
 
   private Common() {}
 
   /**
-   * Whether the answer is to be JSON, by the words alone: also where they could not be understood.
+   * True if the arguments request JSON output. Scans them directly, so it also works when they
+   * cannot be parsed.
    *
-   * @param usual what MOSEY_FORMAT says, or null
+   * @param usual the value of MOSEY_FORMAT, or null
    */
   public static boolean isJsonWanted(List<String> words, String usual) {
     String mode = usual;

@@ -1,22 +1,24 @@
 package dev.mosey.protocol.option;
 
-/** Ends a program with one clear line and, where it helps, a hint. */
+/** Terminates a command with an exit status, a one-line message and an optional hint. */
 public final class Failure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Refused, or not found. */
+  /** Exit status when a request is refused or its object is not found. */
   public static final int REFUSED = 1;
 
-  /** Wrong usage. */
+  /** Exit status for a usage error. */
   public static final int USAGE = 2;
 
-  /** No node could be reached. */
+  /** Exit status when no node is reachable. */
   public static final int UNREACHED = 3;
 
-  /** {@code --timeout} has passed. */
+  /** Exit status when {@code --timeout} expires. */
   public static final int TIMEOUT = 124;
 
-  /** Mosey's own failure, where lower statuses are the program's. */
+  /**
+   * Exit status for an error in Mosey itself, used by commands that pass on a task's own status.
+   */
   public static final int OWN = 125;
 
   private final int exit;
@@ -24,42 +26,42 @@ public final class Failure extends RuntimeException {
   private final String hint;
 
   /**
-   * The general form.
+   * Creates a failure.
    *
-   * @param exit the program's exit status
-   * @param code stable word for programs
-   * @param message what happened, in one line
-   * @param hint what to do, or null
+   * @param exit the command's exit status
+   * @param code a stable, machine-readable code
+   * @param message a one-line description
+   * @param hint advice on how to fix the error, or null
    */
   public Failure(int exit, String code, String message, String hint) {
-    // No stack trace: this is an answer to a person, and it is quicker without.
+    // Skip the stack trace, which is slow to capture and never shown.
     super(message, null, false, false);
     this.exit = exit;
     this.code = code;
     this.hint = hint;
   }
 
-  /** Wrong usage. */
+  /** Creates a usage error. */
   public static Failure usage(String message, String hint) {
     return new Failure(USAGE, "usage", message, hint);
   }
 
-  /** Refused by the program itself. */
+  /** Creates a failure for a request that the command itself refuses. */
   public static Failure refused(String message, String hint) {
     return new Failure(REFUSED, "refused", message, hint);
   }
 
-  /** The program's exit status. */
+  /** Returns the command's exit status. */
   public int exit() {
     return exit;
   }
 
-  /** Stable word for programs. */
+  /** Returns the stable, machine-readable error code. */
   public String code() {
     return code;
   }
 
-  /** What to do, or null. */
+  /** Returns advice on how to fix the error, or null. */
   public String hint() {
     return hint;
   }

@@ -2,9 +2,9 @@ package dev.mosey.protocol.option;
 
 import java.util.List;
 
-/** What {@code --help} prints. */
+/** Renders the output of {@code --help}. */
 public final class Help {
-  /** The exit statuses of a command that names no others. */
+  /** The default exit statuses, for commands that define none. */
   public static final List<String> USUAL_EXITS =
       List.of(
           "0:success", "1:request refused or not found", "2:usage error", "3:no node is reachable");
@@ -23,7 +23,7 @@ public final class Help {
     this.width = Math.min(width, WIDTH_MOST);
   }
 
-  /** The help of a tool or verb, for a terminal of this width. */
+  /** Renders the help of a tool or subcommand for a terminal of this width. */
   public static String of(Command<?> tool, Command<?> command, int width) {
     Help help = new Help(width);
     help.write(tool, command);
@@ -31,10 +31,9 @@ public final class Help {
   }
 
   /**
-   * What {@code --help} and {@code --version} print.
+   * Returns the output for {@code --help} or {@code --version}, or null if neither was given.
    *
-   * @param width of the terminal
-   * @return null when neither was typed
+   * @param width the terminal width, in columns
    */
   public static String asked(Parsed<?> parsed, int width) {
     if (parsed.has(Common.HELP)) {
@@ -49,7 +48,7 @@ public final class Help {
         : null;
   }
 
-  /** As {@code mosq submit [OPTION...] COMMAND [ARG...]}. */
+  /** Returns a usage line, such as {@code mosq submit [OPTION...] COMMAND [ARG...]}. */
   public static String synopsis(Command<?> tool, Command<?> command) {
     StringBuilder line = new StringBuilder(tool.name());
     if (command.name().equals(tool.name()) && !tool.verbs().isEmpty()) {
@@ -131,7 +130,7 @@ public final class Help {
     }
   }
 
-  /** As {@code -p, --priority N}. */
+  /** Formats an option's names and value, such as {@code -p, --priority N}. */
   public static String names(Option option) {
     String names = String.join(", ", option.names());
     if (option.isFlag()) {

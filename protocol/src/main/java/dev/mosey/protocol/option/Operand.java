@@ -1,36 +1,36 @@
 package dev.mosey.protocol.option;
 
 /**
- * What stands on a command line without an option's name.
+ * A positional command-line argument.
  *
- * @param label what it is called in help
- * @param help one sentence
- * @param least how many there must be
- * @param most how many there can be
- * @param values what it can be
+ * @param label its name in help
+ * @param help a one-sentence description
+ * @param least the minimum number of occurrences
+ * @param most the maximum number of occurrences
+ * @param values its possible values
  */
 public record Operand(String label, String help, int least, int most, Values values) {
-  /** Exactly one. */
+  /** Creates an operand that must occur exactly once. */
   public static Operand one(String label, Values values, String help) {
     return new Operand(label, help, 1, 1, values);
   }
 
-  /** One or none. */
+  /** Creates an operand that may occur at most once. */
   public static Operand maybe(String label, Values values, String help) {
     return new Operand(label, help, 0, 1, values);
   }
 
-  /** Any number, none included. */
+  /** Creates an operand that may occur zero or more times. */
   public static Operand any(String label, Values values, String help) {
     return new Operand(label, help, 0, Integer.MAX_VALUE, values);
   }
 
-  /** One or more. */
+  /** Creates an operand that must occur at least once. */
   public static Operand some(String label, Values values, String help) {
     return new Operand(label, help, 1, Integer.MAX_VALUE, values);
   }
 
-  /** As a synopsis has it: {@code ID...}, {@code [NODE]}. */
+  /** Formats the operand for a usage line, such as {@code ID...} or {@code [NODE]}. */
   public String synopsis() {
     String text = most > 1 ? label + "..." : label;
     return least == 0 ? "[" + text + "]" : text;

@@ -3,13 +3,13 @@ package dev.mosey.protocol.option;
 import java.util.List;
 
 /**
- * One option.
+ * A command-line option.
  *
- * @param names short before long: {@code -p}, {@code --priority}
- * @param label what its value is called in help, or null for a switch
- * @param help one sentence
- * @param repeats whether it may be given several times
- * @param values what its value can be
+ * @param names its names, short before long: {@code -p}, {@code --priority}
+ * @param label the name of its value in help, or null for a flag
+ * @param help a one-sentence description
+ * @param repeats true if it may be given several times
+ * @param values its possible values
  */
 public record Option(
     List<String> names, String label, String help, boolean repeats, Values values) {
@@ -18,61 +18,64 @@ public record Option(
     names = List.copyOf(names);
   }
 
-  /** A switch: {@code "-f, --follow"}. */
+  /** Creates an option without a value, from names such as {@code "-f, --follow"}. */
   public static Option flag(String names, String help) {
     return new Option(split(names), null, help, false, Values.ANY);
   }
 
-  /** An option with a value: {@code "-p, --priority"}, {@code "N"}. */
+  /**
+   * Creates an option with a value, from names such as {@code "-p, --priority"} and a label such as
+   * {@code "N"}.
+   */
   public static Option value(String names, String label, String help) {
     return new Option(split(names), label, help, false, Values.ANY);
   }
 
   /**
-   * A switch whose value, if it has one, is in the same word: {@code "-q"}, {@code "PRI"} is given
-   * as {@code -q} or {@code -q7}.
+   * Creates an option whose value is optional and must be attached, as in {@code -q} or {@code
+   * -q7}.
    */
   public static Option maybe(String names, String label, String help) {
     return new Option(split(names), "[" + label + "]", help, false, Values.ANY);
   }
 
-  /** The same, and it may be given several times. */
+  /** Returns a copy that may be given several times. */
   public Option many() {
     return new Option(names, label, help, true, values);
   }
 
-  /** The same, with candidates for completions. */
+  /** Returns a copy with these completion candidates. */
   public Option of(Values candidates) {
     return new Option(names, label, help, repeats, candidates);
   }
 
-  /** The same, less these names. */
+  /** Returns a copy without these names. */
   Option without(List<String> taken) {
     List<String> left = names.stream().filter(name -> !taken.contains(name)).toList();
     return new Option(left, label, help, repeats, values);
   }
 
-  /** Whether it is without a value. */
+  /** True if the option takes no value. */
   public boolean isFlag() {
     return label == null;
   }
 
-  /** Whether its value may be left out: {@link #maybe}. */
+  /** True if the value may be omitted; see {@link #maybe}. */
   public boolean isValueOptional() {
     return label != null && label.startsWith("[");
   }
 
-  /** Whether its value is a list with commas: {@code NODE,..}. */
+  /** True if the value is a comma-separated list, with a label such as {@code NODE,..}. */
   public boolean isList() {
     return label != null && label.endsWith(",..");
   }
 
-  /** The name by which messages call it: the last, which is the long one where there is one. */
+  /** Returns the name used in messages, which is the long name if there is one. */
   public String name() {
     return names.getLast();
   }
 
-  /** Within one command the names tell options apart, and comparing them is quick. */
+  /** Compares only the names, which is fast and sufficient within one command. */
   @Override
   public boolean equals(Object other) {
     return other instanceof Option that && names.equals(that.names);

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A command line, understood.
+ * A parsed command line.
  *
- * @param <R> what its verbs are given when they run
+ * @param <R> the context type that is passed to actions
  * @param tool the program
- * @param command the verb, or the program itself
- * @param values what each option was given, in order; of a switch one empty text for each time
- * @param operands in order
+ * @param command the selected subcommand, or the program itself
+ * @param values each option's values, in order; a flag has an empty string per occurrence
+ * @param operands the positional arguments, in order
  */
 public record Parsed<R>(
     Command<R> tool, Command<R> command, Map<Option, List<String>> values, List<String> operands) {
-  /** Copies. */
+  /** Makes immutable copies of the collections. */
   public Parsed {
     values = Map.copyOf(new LinkedHashMap<>(values));
     operands = List.copyOf(operands);
@@ -26,23 +26,23 @@ public record Parsed<R>(
     return values.containsKey(option);
   }
 
-  /** The value of an option, or null when it was not given. */
+  /** Returns the option's last value, or null if it was not given. */
   public String text(Option option) {
     List<String> all = values.get(option);
     return all == null ? null : all.getLast();
   }
 
-  /** The value of an option, or another when it was not given. */
+  /** Returns the option's last value, or the default if it was not given. */
   public String text(Option option, String otherwise) {
     return has(option) ? text(option) : otherwise;
   }
 
-  /** All values of an option that repeats. */
+  /** Returns all values of a repeatable option. */
   public List<String> all(Option option) {
     return values.getOrDefault(option, List.of());
   }
 
-  /** A whole number, or null when it was not given. */
+  /** Parses the option as an integer in an inclusive range. Returns null if it was not given. */
   public Long number(Option option, long least, long most) {
     String text = text(option);
     if (text == null) {
@@ -54,7 +54,7 @@ public record Parsed<R>(
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // said below
+      // Reported as a usage error below.
     }
     throw Failure.usage(
         "invalid value '"
@@ -66,13 +66,15 @@ public record Parsed<R>(
         null);
   }
 
-  /** A whole number, or another when it was not given. */
+  /**
+   * Parses the option as an integer in an inclusive range. Returns the default if it was not given.
+   */
   public long number(Option option, long otherwise, long least, long most) {
     Long given = number(option, least, most);
     return given == null ? otherwise : given;
   }
 
-  /** The only or first operand. */
+  /** Returns the first operand. */
   public String operand() {
     return operands.getFirst();
   }

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads a command line. Options may stand before or after the verb and between operands; {@code --}
- * ends them. {@code --name=value}, {@code --name value}, {@code -pVALUE}, {@code -p=VALUE}, {@code
- * -p VALUE} and several switches in one word ({@code -fy}) are understood.
+ * Parses a command line. Options may appear before or after the subcommand and between operands, up
+ * to {@code --}. The accepted forms are {@code --name=value}, {@code --name value}, {@code
+ * -pVALUE}, {@code -p=VALUE}, {@code -p VALUE} and combined flags such as {@code -fy}.
  */
 public final class Parser<R> {
   private final Command<R> tool;
@@ -26,9 +26,9 @@ public final class Parser<R> {
   }
 
   /**
-   * Parses.
+   * Parses the arguments according to the tool's definition.
    *
-   * @throws Failure wrong usage, in one line with a hint
+   * @throws Failure on a usage error
    */
   public static <R> Parsed<R> parse(Command<R> tool, List<String> words) {
     return new Parser<>(tool, words).parse();
@@ -38,7 +38,7 @@ public final class Parser<R> {
     boolean optionsEnded = false;
     while (next < words.size()) {
       String word = words.get(next++);
-      // A number with a sign is an operand: mosq signal -9 ID; unless an option is called so.
+      // A negative number is an operand, as in "mosq signal -9 ID", unless an option has that name.
       boolean isOption =
           word.length() > 1
               && word.charAt(0) == '-'
@@ -73,7 +73,7 @@ public final class Parser<R> {
         return;
       }
       command = verb(word);
-      // What stood before the verb was read as the tool's own.
+      // Options before the subcommand were parsed as the tool's; check that they are still valid.
       values.keySet().forEach(given -> option(given.name(), given.name()));
     } else {
       operands.add(word);
@@ -97,7 +97,10 @@ public final class Parser<R> {
             : "did you mean " + tool.name() + " " + meant + "?");
   }
 
-  /** {@code --set NAME=VALUE} for who typed {@code NAME VALUE} or {@code NAME=VALUE}, or null. */
+  /**
+   * Suggests {@code --set NAME=VALUE} for the input {@code NAME VALUE} or {@code NAME=VALUE}, or
+   * returns null.
+   */
   private String setting(String word) {
     boolean whole = word.indexOf('=') > 0;
     if (tool.setting() == null || !whole && next == words.size()) {
@@ -145,7 +148,10 @@ public final class Parser<R> {
     return given(option, words.get(next++));
   }
 
-  /** An empty word is most often a variable that was not set: no option means anything by it. */
+  /**
+   * Rejects an empty value unless the tool is lenient, because it usually comes from an unset
+   * variable.
+   */
   private String given(Option option, String value) {
     if (value.isEmpty() && !tool.isLenient()) {
       throw Failure.usage(option.name() + " requires a value: " + option.label(), null);

@@ -4,68 +4,68 @@ import dev.mosey.protocol.text.Nearest;
 import java.util.List;
 
 /**
- * What a value or operand can be, as far as completions go.
+ * Describes the possible values of an option or operand, mainly for shell completion.
  *
- * @param kind where candidates come from
- * @param words candidates that are always there; of {@link Kind#WORDS} nothing else is allowed
+ * @param kind the source of the completion candidates
+ * @param words fixed candidates; for {@link Kind#WORDS}, the only valid values
  */
 public record Values(Kind kind, List<String> words) {
-  /** Where candidates come from. */
+  /** The source of completion candidates. */
   public enum Kind {
-    /** Nothing can be proposed. */
+    /** No completion. */
     ANY,
-    /** A file. */
+    /** File names. */
     FILE,
-    /** A directory. */
+    /** Directory names. */
     DIRECTORY,
-    /** A command on this machine, then files. */
+    /** A local command, followed by file names. */
     COMMAND,
-    /** A job or process: asked from a node. */
+    /** Job and task ids, queried from a node. */
     ID,
-    /** A node: asked from a node. */
+    /** Node names, queried from a node. */
     NODE,
-    /** Fixed words. */
+    /** A fixed set of keywords. */
     WORDS
   }
 
-  /** Nothing can be proposed. */
+  /** Any value, without completion. */
   public static final Values ANY = new Values(Kind.ANY, List.of());
 
-  /** A file. */
+  /** A file path. */
   public static final Values FILE = new Values(Kind.FILE, List.of());
 
-  /** A directory. */
+  /** A directory path. */
   public static final Values DIRECTORY = new Values(Kind.DIRECTORY, List.of());
 
-  /** A command. */
+  /** A command line. */
   public static final Values COMMAND = new Values(Kind.COMMAND, List.of());
 
-  /** A job or process. */
+  /** A job or task id, or the keyword {@code last} or {@code all}. */
   public static final Values ID = new Values(Kind.ID, List.of("last", "all"));
 
   /** A node's name. */
   public static final Values NODE = new Values(Kind.NODE, List.of());
 
-  /** A node's name, or one of these words. */
+  /** Completes node names and these keywords. */
   public static Values nodeOr(List<String> words) {
     return new Values(Kind.NODE, words);
   }
 
-  /** One of these words. */
+  /** Allows only these keywords. */
   public static Values words(String... words) {
     return words(List.of(words));
   }
 
-  /** One of these words. */
+  /** Allows only these keywords. */
   public static Values words(List<String> words) {
     return new Values(Kind.WORDS, List.copyOf(words));
   }
 
   /**
-   * Refuses a word that is none of these.
+   * Checks that a value is one of the keywords.
    *
-   * @param what is to be one of them
-   * @throws Failure wrong usage
+   * @param what the option or variable to name in the error
+   * @throws Failure if the value is not allowed
    */
   public void check(String what, String word) {
     if (!words.contains(word)) {

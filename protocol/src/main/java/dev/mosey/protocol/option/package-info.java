@@ -1,5 +1,5 @@
 /**
- * The one model of programs, verbs and options, from which parser, help, manual pages and
- * completions come.
+ * The shared model of programs, subcommands and options, which drives parsing, help, manual pages
+ * and completions.
  */
 package dev.mosey.protocol.option;

@@ -10,24 +10,24 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * A command in which {@code {}} stands for the entry of a task. An entry is a value, like the name
- * of a file: where a shell reads the word in which it stands, it is quoted for it.
+ * A command in which {@code {}} is a placeholder for each task's entry. An entry is data, such as a
+ * file name, so it is quoted wherever a shell would interpret it.
  */
 public final class CommandTemplate {
   private static final String ENTRY = "{}";
 
-  /** What means nothing to any shell or language. */
+  /** Matches text without characters that are special to shells or interpreters. */
   private static final Pattern TAME = Pattern.compile("[\\p{L}\\p{M}\\p{N}_./:,+@%=-]*");
 
   private static final Set<String> SHELLS =
       Set.of("sh", "bash", "rbash", "dash", "ash", "zsh", "ksh", "ksh93", "mksh", "yash");
   private static final Set<String> OTHER_SHELLS = Set.of("csh", "tcsh", "fish", "pwsh");
 
-  /** They give the text behind {@code -c} to a shell. */
+  /** Programs that pass the argument of {@code -c} to a shell. */
   private static final Set<String> CALLERS_OF_SHELLS =
       Set.of("su", "runuser", "sg", "flock", "script");
 
-  /** They make one text for a shell of all their words, here or on another machine. */
+  /** Programs that join their arguments into one command for a local or remote shell. */
   private static final Set<String> JOINERS = Set.of("ssh", "rsh", "parallel", "watch");
 
   private static final Pattern SHELL_TEXT = Pattern.compile("-[A-Za-z]*c[A-Za-z]*");
@@ -35,7 +35,7 @@ public final class CommandTemplate {
   private static final Pattern AWK_WITH_VALUE = Pattern.compile("-[vFf]");
   private static final Set<String> AWKS = Set.of("awk", "gawk", "mawk", "nawk", "original-awk");
 
-  /** Languages, and behind which option each takes a program. */
+  /** Maps interpreter names to the options with which they take inline code. */
   private static final Map<Pattern, Pattern> LANGUAGES =
       Map.of(
           Pattern.compile("(python|pypy)[\\d.]*"),
@@ -51,7 +51,7 @@ public final class CommandTemplate {
           Pattern.compile("env"),
           Pattern.compile("-[a-z\\d]*S|--split-string"));
 
-  /** Options of shells and languages that take the next word. */
+  /** Options of shells and interpreters that consume the next argument. */
   private static final Pattern VALUE_FOLLOWS =
       Pattern.compile("[-+][a-z]*[oO]|-[WXI]|--rcfile|--init-file");
 
@@ -69,7 +69,7 @@ public final class CommandTemplate {
   private final List<String> words;
   private final Kind[] kinds;
 
-  /** A template; what reads its words is found by the names of the programs in it. */
+  /** Creates a template, and uses the program names in it to detect which arguments are code. */
   public CommandTemplate(List<String> words) {
     this.words = words;
     this.kinds = new Kind[words.size()];
@@ -79,7 +79,10 @@ public final class CommandTemplate {
     }
   }
 
-  /** Marks what this program, whose first argument is at a position, reads as code. */
+  /**
+   * Classifies the arguments that this program interprets as code, given the index of its first
+   * argument.
+   */
   private void mark(String program, int next) {
     if (SHELLS.contains(program)) {
       mark(next, SHELL_TEXT, Kind.SHELL);
@@ -106,7 +109,7 @@ public final class CommandTemplate {
     }
   }
 
-  /** What follows an option like {@code -c}: the first word behind the options. */
+  /** Classifies the first operand if the preceding options include one such as {@code -c}. */
   private void mark(int next, Pattern option, Kind kind) {
     boolean given = false;
     int at = next;
@@ -125,7 +128,7 @@ public final class CommandTemplate {
     }
   }
 
-  /** Where the first operand stands. */
+  /** Returns the index of the first operand. */
   private int operand(int next, Pattern withValue) {
     int at = next;
     while (at < kinds.length && words.get(at).startsWith("-")) {
@@ -134,12 +137,15 @@ public final class CommandTemplate {
     return Math.min(at, kinds.length);
   }
 
-  /** Whether {@code {}} stands in it. */
+  /** True if the command contains {@code {}}. */
   public boolean isUsed() {
     return words.stream().anyMatch(word -> word.contains(ENTRY));
   }
 
-  /** Whether a program in it means something else by {@code {}}: its own files, or no data. */
+  /**
+   * True if {@code {}} probably has its own meaning in this command, as it does for {@code find} or
+   * as an empty JSON object.
+   */
   public boolean hasOwnUse() {
     for (int i = 0; i < kinds.length; i++) {
       String word = words.get(i);
@@ -153,19 +159,19 @@ public final class CommandTemplate {
     return false;
   }
 
-  /** Whether each entry is a whole program for a shell, as in {@code sh -c {}}. */
+  /** True if each entry is a complete shell script, as in {@code sh -c {}}. */
   public boolean runsEntries() {
     return has(Kind.SHELL, ENTRY::equals);
   }
 
-  /** The command of a task. */
+  /** Returns the command for the task with this entry. */
   public List<String> with(String entry) {
     return with(new Filling.Entry(entry), isTame(entry));
   }
 
   /**
-   * The command of a task with the marks of GNU parallel; null when one of its values would be read
-   * as a part of a program, which no quoting can prevent.
+   * Returns a task's command with GNU parallel's placeholders replaced. Returns null if a value
+   * would be interpreted as code despite quoting.
    */
   public List<String> with(Marks marks) {
     boolean tame = marks.values().stream().allMatch(CommandTemplate::isTame);
@@ -191,8 +197,8 @@ public final class CommandTemplate {
   }
 
   /**
-   * The first entry that would be read as a part of a program, which no quoting can prevent; null
-   * when each stays a value.
+   * Returns the first entry that would be interpreted as code despite quoting, or null if all are
+   * safe.
    */
   public String misread(List<String> entries) {
     boolean read = isRead(Filling.Entry.MARK);
@@ -204,7 +210,7 @@ public final class CommandTemplate {
         || has(Kind.SHELL, word -> !word.equals(ENTRY) && ShellText.isReadTwice(word, marks));
   }
 
-  /** Whether an entry means nothing to any program, so that it is misread by none. */
+  /** True if the entry has no special characters, so that it needs no quoting. */
   public static boolean isTame(String entry) {
     return TAME.matcher(entry).matches();
   }

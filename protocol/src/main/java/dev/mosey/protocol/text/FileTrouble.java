@@ -5,11 +5,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 
-/** What stands in the way of a file, in words: Java's own are often its name and nothing else. */
+/** Describes file system errors for users. The JDK's messages often contain only the file name. */
 public final class FileTrouble {
   private FileTrouble() {}
 
-  /** The cause, for a message to people. */
+  /** Returns a user-facing description of the error. */
   public static String why(IOException failed) {
     return switch (failed) {
       case FileAlreadyExistsException inTheWay -> inTheWay.getFile() + " is not a directory";

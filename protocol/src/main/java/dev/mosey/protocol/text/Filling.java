@@ -4,18 +4,18 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** What one task has in the places that a command leaves open. */
+/** Supplies one task's values for the placeholders in a command. */
 interface Filling {
-  /** How such a place is marked. */
+  /** Returns the pattern that matches a placeholder. */
   Pattern pattern();
 
-  /** The values for it, one or more. */
+  /** Returns one or more values for the matched placeholder. */
   List<String> of(MatchResult mark);
 
-  /** What an argument becomes that no program reads as code. */
+  /** Expands an argument that is not interpreted as code. */
   List<String> words(String word);
 
-  /** The one entry of a task, wherever <code>{}</code> stands. */
+  /** Replaces every <code>{}</code> with the task's single entry. */
   record Entry(String value) implements Filling {
     static final Pattern MARK = Pattern.compile("\\{\\}");
 

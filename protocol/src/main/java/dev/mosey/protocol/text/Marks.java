@@ -6,15 +6,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the marks of GNU parallel stand for in the command of one task: <code>{}</code> for each of
- * its values, <code>{2}</code> for the second and <code>{-1}</code> for the last, <code>{#}</code>
- * for its number. Of a value <code>{.}</code> is all but what follows the last dot, <code>{/}
- * </code> the name without directory, <code>{//}</code> the directory, <code>{/.}</code> the name
- * without both, <code>{2/.}</code> that of the second. What a shell calls <code>${1}</code> is no
- * mark.
+ * One task's values for GNU parallel's placeholders: <code>{}</code> for all values, <code>{2}
+ * </code> for the second, <code>{-1}</code> for the last and <code>{#}</code> for the task number.
  *
- * @param number of the task, from 1
- * @param values one or more
+ * <p>Modifiers select part of a path: <code>{.}</code> removes the extension, <code>{/}</code>
+ * gives the base name, <code>{//}</code> the directory and <code>{/.}</code> the base name without
+ * extension. They combine with positions, as in <code>{2/.}</code>. A shell's <code>${1}</code> is
+ * not a placeholder.
+ *
+ * @param number the task number, starting at 1
+ * @param values one or more input values
  */
 public record Marks(int number, List<String> values) implements Filling {
   private static final Pattern MARK =
@@ -28,7 +29,7 @@ public record Marks(int number, List<String> values) implements Filling {
     values = List.copyOf(values);
   }
 
-  /** Whether one of these words has a mark in it. */
+  /** True if any argument contains a placeholder. */
   public static boolean areIn(List<String> words) {
     return words.stream().anyMatch(word -> MARK.matcher(word).find());
   }
@@ -52,7 +53,7 @@ public record Marks(int number, List<String> values) implements Filling {
     return List.of(at < 0 || at >= values.size() ? "" : part(values.get(at), part));
   }
 
-  /** A word with a mark for each value is there once for each. */
+  /** Repeats the argument once per value if it contains a placeholder for all values. */
   @Override
   public List<String> words(String word) {
     boolean each =
@@ -83,7 +84,7 @@ public record Marks(int number, List<String> values) implements Filling {
     };
   }
 
-  /** As {@code dirname} has it: slashes at the end belong to the name. */
+  /** Returns the parent directory like {@code dirname}, ignoring trailing slashes. */
   private static String directory(String value) {
     String path = SLASHES.matcher(value).replaceFirst("");
     int slash = path.lastIndexOf('/');

@@ -2,11 +2,11 @@ package dev.mosey.protocol.text;
 
 import java.util.Collection;
 
-/** Finds what a mistyped word was meant to be. */
+/** Suggests corrections for mistyped words. */
 public final class Nearest {
   private Nearest() {}
 
-  /** The candidate nearest to the word, or null when none is near enough to propose. */
+  /** Returns the candidate with the smallest edit distance, or null if none is close enough. */
   public static String to(String word, Collection<String> candidates) {
     String best = null;
     int least = Math.max(1, word.length() / 3) + 1;
@@ -20,13 +20,16 @@ public final class Nearest {
     return best;
   }
 
-  /** {@code did you mean X?}, or null when none is near enough. */
+  /** Returns {@code did you mean X?}, or null if no candidate is close enough. */
   public static String hint(String word, Collection<String> candidates) {
     String nearest = to(word, candidates);
     return nearest == null ? null : "did you mean " + nearest + "?";
   }
 
-  /** Insertions, deletions, replacements and swaps of neighbours between two words. */
+  /**
+   * Returns the edit distance, counting insertions, deletions, substitutions and adjacent
+   * transpositions.
+   */
   static int distance(String a, String b) {
     int[][] d = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

@@ -1,6 +1,9 @@
 package dev.mosey.protocol.text;
 
-/** A user's file can't be read as text: in which line, why, and what to do. */
+/**
+ * Thrown when a user's file cannot be decoded as text. Carries the line number, the problem and a
+ * hint.
+ */
 public final class NotText extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -8,33 +11,37 @@ public final class NotText extends Exception {
   private final String cure;
 
   /**
-   * The general form.
+   * Creates the exception.
    *
-   * @param line from 1; 0 when it is about the whole file
-   * @param cause what is wrong there
-   * @param cure what to do; {@code FILE} stands for its name; null when who asks knows better
+   * @param line the line number, starting at 1, or 0 for the whole file
+   * @param cause a description of the problem
+   * @param cure the hint, with {@code FILE} as a placeholder for the file name; null to let the
+   *     caller supply one
    */
   NotText(int line, String cause, String cure) {
-    // No stack trace: this is an answer to a person.
+    // Skip the stack trace, which is never shown to the user.
     super(cause, null, false, false);
     this.line = line;
     this.cure = cure;
   }
 
-  /** The same of a part of a file, before which there are so many lines. */
+  /**
+   * Returns a copy with the line number shifted, for a section of a file that follows this many
+   * lines.
+   */
   public NotText behind(int lines) {
     return new NotText(line == 0 && lines == 0 ? 0 : line + lines, getMessage(), cure);
   }
 
-  /** The cause and its place in the file of this name. */
+  /** Returns the message prefixed with the file name and line number. */
   public String what(String file) {
     return file + (line == 0 ? ": " : ":" + line + ": ") + getMessage();
   }
 
   /**
-   * What to do about the file of this name.
+   * Returns advice on how to fix this file.
    *
-   * @param ofZeros when there are zero bytes in it: what such a file may be
+   * @param ofZeros the hint to return if the problem is a NUL byte
    */
   public String hint(String file, String ofZeros) {
     return cure == null ? ofZeros : cure.replace("FILE", file);

@@ -6,15 +6,15 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * How far a program is, from what it prints. One group of the expression is the per cent; two are
- * what is done and what there is in all, which may stand in different lines, as numbers or as times
- * like {@code 0:01:30.5}. The last that was printed counts. Not safe for use by several threads.
+ * Extracts a program's progress from its output with a regular expression. A single capture group
+ * is a percentage. Two groups are the completed and total amounts, which may appear on different
+ * lines, as numbers or as times such as {@code 0:01:30.5}. The latest match wins. Not thread-safe.
  */
 public final class ProgressPattern {
-  /** The variable of a job's environment that has the expression, or the name of a known one. */
+  /** The job's environment variable that holds the expression or the name of a preset. */
   public static final String VARIABLE = "MOSEY_PROGRESS";
 
-  /** For programs that many run. */
+  /** The preset expressions for common programs. */
   public static final Map<String, String> KNOWN =
       Map.of(
           "blender",
@@ -24,12 +24,15 @@ public final class ProgressPattern {
           "rsync",
           "(\\d+)%");
 
-  /** So many letters an expression may look at: some look at each again and again. */
+  /** The maximum number of character reads per search, which limits backtracking. */
   private static final int EFFORT_MOST = 1_000_000;
 
   private final Pattern pattern;
 
-  /** Of ffmpeg's inputs the longest counts; elsewhere a later total takes the place of one. */
+  /**
+   * True for ffmpeg, whose longest input is the total. Otherwise each total replaces the previous
+   * one.
+   */
   private final boolean keepsLargest;
 
   private double done = Double.NaN;
@@ -42,9 +45,9 @@ public final class ProgressPattern {
   }
 
   /**
-   * For an expression, or the name of a known one.
+   * Creates an instance from an expression or the name of a preset.
    *
-   * @throws IllegalArgumentException with a sentence for the user
+   * @throws IllegalArgumentException with a user-facing message
    */
   public static ProgressPattern of(String text) {
     Pattern pattern;
@@ -62,27 +65,27 @@ public final class ProgressPattern {
     return new ProgressPattern(pattern, groups == 2, text.equals("ffmpeg"));
   }
 
-  /** What there is in all, as far as it was printed; else not a number. */
+  /** Returns the total amount of work, or NaN if the program has not printed it. */
   public double total() {
     return total;
   }
 
-  /** What there is in all, when it was printed elsewhere. */
+  /** Sets a total that was read from other output. */
   public void total(double known) {
     total = known;
   }
 
   /**
-   * Reads what was printed last; its end may be missing still.
+   * Scans the latest output, whose last line may be incomplete.
    *
-   * @return as {@code 42%}; null when it is not known
-   * @throws IllegalStateException when the expression takes too long for this
+   * @return the progress, such as {@code 42%}, or null if unknown
+   * @throws IllegalStateException if matching takes too long
    */
   public String read(CharSequence printed) {
     Matcher matcher = pattern.matcher(new Bounded(printed, new int[] {EFFORT_MOST}));
     while (matcher.find()) {
       if (matcher.hitEnd()) {
-        break; // a number may go on
+        break; // The number may be incomplete.
       }
       done = value(matcher.group(1), done);
       double all = matcher.groupCount() == 2 ? value(matcher.group(2), total) : total;
@@ -92,7 +95,7 @@ public final class ProgressPattern {
     return Double.isFinite(share) ? (int) Math.clamp(share, 0, 100) + "%" : null;
   }
 
-  /** A number or a time; what it was before where it is neither. */
+  /** Parses a number or a time, or returns the fallback if the text is neither. */
   private static double value(String text, double before) {
     if (text == null) {
       return before;
@@ -108,7 +111,7 @@ public final class ProgressPattern {
     return value;
   }
 
-  /** Ends a search that takes too long. */
+  /** A character sequence that throws after too many reads, to abort a slow match. */
   private record Bounded(CharSequence text, int[] left) implements CharSequence {
     @Override
     public char charAt(int index) {

@@ -9,10 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a text file that a user hands over as it was meant, however their editor saved it: without
- * byte order marks, in UTF-8 also where it came in UTF-16 or UTF-32, with line ends of Unix, and
- * without the zeros or the ^Z that some programs put behind the last line. What could mean several
- * things is refused.
+ * Normalizes a user's text file, whichever editor saved it. Removes byte order marks, converts
+ * UTF-16 and UTF-32 to UTF-8, converts line endings to LF, and strips trailing NUL and Ctrl-Z
+ * bytes. Rejects a file whose encoding is ambiguous.
  */
 public final class SavedText {
   private static final char MARK = '\ufeff';
@@ -23,30 +22,30 @@ public final class SavedText {
   private SavedText() {}
 
   /**
-   * Its lines, without their ends.
+   * Returns the lines without their terminators.
    *
-   * @throws NotText when it is not in an encoding that is certain
+   * @throws NotText if the encoding cannot be determined
    */
   public static List<String> lines(byte[] saved) throws NotText {
     return text(saved).lines().toList();
   }
 
   /**
-   * The whole text; each line ends with a newline, the last as it was saved.
+   * Returns the whole text with LF line endings, without adding a final newline.
    *
-   * @throws NotText when it is not in an encoding that is certain
+   * @throws NotText if the encoding cannot be determined
    */
   public static String text(byte[] saved) throws NotText {
     String text = strict(plain(saved)).replace('\r', '\n');
-    // Files that were put together have a mark in front of each part.
+    // Concatenated files may have a byte order mark before each part.
     return text.indexOf(MARK) < 0 ? text : text.replace("\n" + MARK, "\n");
   }
 
   /**
-   * The same as bytes, for a program that reads them. Letters of an older encoding stay as they
-   * are, and so does a carriage return within a line of Unix.
+   * Returns the normalized bytes, to be passed to a program. Characters in a legacy encoding and
+   * lone carriage returns in an LF file are preserved.
    *
-   * @throws NotText when there are zeros in it that no encoding explains
+   * @throws NotText if the file has NUL bytes that no encoding explains
    */
   public static byte[] plain(byte[] saved) throws NotText {
     byte[] text = inUtf8(saved);
@@ -95,8 +94,8 @@ public final class SavedText {
   }
 
   /**
-   * Text in UTF-16 without a mark; null when it need not be that. Certain is what has zeros as
-   * UTF-16 has them, with a whole line, and would be no text otherwise.
+   * Decodes UTF-16 that has no byte order mark, or returns null if in doubt. The data must have the
+   * NUL pattern of UTF-16, contain a line break and not be valid as plain text.
    */
   private static String unmarked(byte[] saved) {
     int end = saved.length;
@@ -122,8 +121,8 @@ public final class SavedText {
   }
 
   /**
-   * Whether it is text but for a few zeros, as some programs put behind a name. In UTF-16 every
-   * other byte of such text would be one.
+   * True if the data is UTF-8 text apart from a few NULs, such as string terminators. In UTF-16,
+   * every other byte would be NUL.
    */
   private static boolean hasStrays(byte[] saved, int end) {
     byte[] rest = new byte[end];
@@ -177,7 +176,7 @@ public final class SavedText {
     throw new IllegalStateException("the text is not valid UTF-8, but no invalid line was found");
   }
 
-  /** Where only carriage returns end lines, they do; else one within a line belongs to it. */
+  /** Converts CRLF to LF. A lone CR counts as a line ending only if the text has no LF. */
   private static byte[] withLineEndsOfUnix(byte[] text, int end) {
     boolean unix = indexOf(text, (byte) '\n', end) < end;
     if (indexOf(text, (byte) '\r', end) == end) {

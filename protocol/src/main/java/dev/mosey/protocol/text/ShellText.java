@@ -10,16 +10,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Puts an entry into text that a shell will read, so that it is one word there and never a command.
- * The text gets a variable in its place, which no shell reads as code wherever it stands; which
- * quotes are around it decides only how it is written. Not safe for use by several threads.
+ * Substitutes values into a shell script so that each is a single word and never runs as a command.
+ * Each placeholder becomes a reference to a variable, whose value the shell does not parse as code.
+ * The surrounding quotes determine only how the reference is written. Not thread-safe.
  */
 final class ShellText {
   private static final String VARIABLE = "MOSEY_ENTRY";
 
   private static final String WORD = "(?:'[^']*'|\"(?:\\\\.|[^\"\\\\])*\"|[^\\s;&|'\"])+";
 
-  /** What would read a value as code once more: a program in the text, or arithmetic of bash. */
+  /**
+   * Matches constructs that would evaluate a value as code: nested interpreters and bash
+   * arithmetic.
+   */
   private static final Pattern READS_CODE =
       Pattern.compile(
           ("\\b(?:eval|let|trap|ssh|rsh|parallel|watch)(?:[ \\t]+WORD)+"
@@ -34,14 +37,14 @@ final class ShellText {
   private static final Pattern HERE_DOCUMENT =
       Pattern.compile("<<(-?)[ \\t]*(\\\\?)(['\"]?)([A-Za-z0-9_.-]+)\\3");
 
-  /** Within {@code $(...)}, and where nothing is quoted. */
+  /** The quoting context at the top level and inside {@code $(...)}. */
   private static final char OPEN = ')';
 
   private final String text;
   private final Filling filling;
   private final Matcher marks;
 
-  /** Names of variables by their values. */
+  /** The generated variable names, keyed by value. */
   private final Map<String, String> variables = new LinkedHashMap<>();
 
   private final StringBuilder out = new StringBuilder();
@@ -56,7 +59,7 @@ final class ShellText {
     within.push(OPEN);
   }
 
-  /** The text with the values for each mark. */
+  /** Returns the script with its placeholders replaced, preceded by the variable assignments. */
   static String with(String text, Filling filling) {
     ShellText shell = new ShellText(text, filling);
     String filled = shell.filled();
@@ -67,7 +70,7 @@ final class ShellText {
     return all.append(filled).toString();
   }
 
-  /** Whether something in the text reads its own text as a program, the entry with it. */
+  /** True if a placeholder is inside a construct that evaluates its text as code again. */
   static boolean isReadTwice(String text, Pattern marks) {
     return READS_CODE.matcher(text).results().anyMatch(part -> marks.matcher(part.group()).find());
   }
@@ -105,7 +108,7 @@ final class ShellText {
     at += letters;
   }
 
-  /** Keeps count of quotes, behind a letter that was copied. */
+  /** Updates the quoting context after a character has been copied. */
   private void follow(char c, char inside) {
     boolean open = inside == OPEN || inside == '`';
     boolean calls = c == '(' && (open || text.startsWith("$", at - 2));
@@ -125,7 +128,10 @@ final class ShellText {
     }
   }
 
-  /** Up to the line that ends it: there quotes are letters, and in some no variable is read. */
+  /**
+   * Copies a here-document up to its delimiter. Quotes are literal there, and a quoted delimiter
+   * also disables variable expansion.
+   */
   private void hereDocument() {
     copy(1);
     String tabs = document.group(1).isEmpty() ? "" : "\\t*";

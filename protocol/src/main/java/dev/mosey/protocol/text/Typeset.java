@@ -1,10 +1,16 @@
 package dev.mosey.protocol.text;
 
-/** Signs that look like those of programs, and are put in their place by word processors. */
+/**
+ * Detects the typographic dashes, quotes and spaces that word processors substitute for ASCII
+ * characters.
+ */
 public final class Typeset {
   private Typeset() {}
 
-  /** What it is, for a message; null when it is no such sign. */
+  /**
+   * Describes a typographic character for an error message, or returns null for any other
+   * character.
+   */
   public static String sign(char c) {
     String kind =
         switch (Character.getType(c)) {

@@ -1,2 +1,2 @@
-/** Text that users hand over: files as they were saved, and what is made of their words. */
+/** Handles user-supplied text: file decoding, command templates and spelling suggestions. */
 package dev.mosey.protocol.text;

@@ -1,16 +1,16 @@
 package dev.mosey.protocol.wire;
 
 /**
- * A request of the HTTP interface that another node must answer: its home's part of a list, or a
- * verb about one of its processes. So any node answers for the whole cluster. The request has been
- * authorised where it arrived.
+ * An HTTP API request forwarded to another node, such as a query for that home's part of a list or
+ * an action on one of its tasks. This lets any node serve the whole cluster. The forwarding node
+ * has already authorized the request.
  *
- * @param call unique number at the sender
- * @param user who asks
- * @param method as in HTTP
- * @param path with query, below {@code /mosey/v1}
- * @param key idempotency key, or null
- * @param body JSON, at most 48 KiB, or null
+ * @param call a request id that is unique at the sender
+ * @param user the requesting user
+ * @param method the HTTP method
+ * @param path the path and query, relative to {@code /mosey/v1}
+ * @param key the idempotency key, or null
+ * @param body at most 48 KiB of JSON, or null
  */
 public record Call(long call, String user, String method, String path, String key, byte[] body)
     implements WireMessage {}

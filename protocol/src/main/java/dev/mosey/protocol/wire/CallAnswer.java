@@ -1,10 +1,10 @@
 package dev.mosey.protocol.wire;
 
 /**
- * The answer to a {@link Call}.
+ * The response to a {@link Call}.
  *
- * @param call its number
- * @param status as in HTTP
- * @param body JSON, at most 48 KiB: longer lists are paged
+ * @param call the request id
+ * @param status the HTTP status
+ * @param body at most 48 KiB of JSON; longer lists are paginated
  */
 public record CallAnswer(long call, int status, byte[] body) implements WireMessage {}

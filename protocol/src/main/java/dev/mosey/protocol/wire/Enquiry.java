@@ -3,14 +3,14 @@ package dev.mosey.protocol.wire;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * A home asks a host how it is now, before it places by old news; the host answers with an {@link
- * Invitation} that has its load. No answer is no harm.
+ * A home's request for a host's current load, sent to avoid placing tasks on stale information. The
+ * host replies with an {@link Invitation} that includes its load. A lost reply is harmless.
  *
- * @param wish for what the home wants room to be kept there from now on; null = for nothing
+ * @param wish the home's current reservation request for this host, or null for none
  */
 public record Enquiry(@JsonInclude(JsonInclude.Include.NON_NULL) RoomWish wish)
     implements WireMessage {
-  /** Only asks. */
+  /** Creates a query without a reservation request. */
   public Enquiry() {
     this(null);
   }

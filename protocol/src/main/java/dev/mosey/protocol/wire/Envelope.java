@@ -4,10 +4,10 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 
 /**
- * A message on its way between two nodes.
+ * A message together with its sender and recipient.
  *
- * @param from the sender in its present life
- * @param to for whom it is; who bears another name drops it
- * @param message what is sent
+ * @param from the sender and its current session
+ * @param to the recipient; a node with another name drops the message
+ * @param message the payload
  */
 public record Envelope(HostId from, NodeName to, WireMessage message) {}

@@ -6,12 +6,11 @@ import dev.mosey.protocol.load.TuneSet;
 import java.util.List;
 
 /**
- * One step of the randomized gossip: a window of the freshest reports the sender has, and its
- * tunes.
+ * One message of the randomized gossip protocol.
  *
- * @param window each with its age at sending
+ * @param window the sender's freshest load reports, each with its age when sent
  * @param tunes the sender's tunes; the higher version wins
- * @param use what users have used of late, by home; absent from an older node
+ * @param use the users' recent usage at each home; absent from older nodes
  */
 public record Gossip(
     List<LoadReport> window,
@@ -24,7 +23,7 @@ public record Gossip(
     use = use == null ? List.of() : List.copyOf(use);
   }
 
-  /** Of a node that knows nothing of what was used. */
+  /** Creates a message without usage data. */
   public Gossip(List<LoadReport> window, TuneSet tunes) {
     this(window, tunes, List.of());
   }

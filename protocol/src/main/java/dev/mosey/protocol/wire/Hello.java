@@ -6,26 +6,26 @@ import dev.mosey.protocol.job.Cause;
 import java.util.Set;
 
 /**
- * A node presents itself: before it joins, to a node it knows (a knock), and to every member that
- * comes up. The answer is the other's own hello.
+ * The handshake with which a node introduces itself: to seeds and known members before it joins,
+ * and later to each new member. The recipient replies with its own hello.
  *
- * @param books its identity
- * @param protocol highest version of the protocol it speaks
- * @param capabilities what it can do, by name; what both have may be used between them
- * @param settings digest of the settings in which all members must agree
- * @param inCluster whether it is a member of a formed cluster
- * @param members the members it knows or remembers; of very many the lowest names
- * @param httpUrl where its HTTP interface is
- * @param streamAddress HOST:PORT of a port for streams alone, which nodes of the first release
- *     want; empty while it has met none
- * @param knock number of the knock, growing with every one of the sender's; an answer has the
- *     number that it answers
- * @param supports in an answer of a node outside: who may found the cluster as far as it is
- *     concerned, or null when it is bound to another one or to nobody
- * @param refusal null, or why the receiver is not let in, in one line
- * @param answer whether this answers a hello: answers are not answered
- * @param size how many members it knows or remembers; 0 from the first release, which names all
- * @param knowsYou whether the receiver is among them; null when it is not known, or not said
+ * @param books the id of the sender's job records
+ * @param protocol the highest protocol version that the sender supports
+ * @param capabilities the sender's optional features; two nodes may use those that both support
+ * @param settings a digest of the settings on which all members must agree
+ * @param inCluster true if the sender is a member of a cluster
+ * @param members the sender's current or remembered members; only the lowest names in a very large
+ *     cluster
+ * @param httpUrl the URL of the sender's HTTP API
+ * @param streamAddress the HOST:PORT of the dedicated stream port for nodes of the first release;
+ *     empty until the sender meets one
+ * @param knock the sender's increasing discovery round number, which a reply echoes
+ * @param supports in a reply from a non-member, its vote for the cluster's founder; null if it
+ *     cannot vote
+ * @param refusal a one-line reason why the recipient may not join, or null
+ * @param answer true for a reply, which must not be answered
+ * @param size the full number of members; 0 from the first release, which lists them all
+ * @param knowsYou whether the recipient is one of those members; null if unknown or not sent
  * @param refusalCause the code for {@code refusal}
  */
 public record Hello(

@@ -5,14 +5,14 @@ import dev.mosey.protocol.id.HostId;
 import java.util.Map;
 
 /**
- * What users have used of late by jobs of one home; it spreads with the gossip.
+ * The users' recent usage at one home, spread by gossip for fair share and user limits.
  *
- * @param home the node in its present session
- * @param seq grows with every change of this session; the higher one is fresher
- * @param users core-seconds by user, older ones counting less; those who used most, bounded
- * @param loads what the jobs of users have and want there now; empty while nobody has a limit, and
- *     from nodes that know of none
- * @param next what would start next; null when nothing would, and from nodes that do not tell it
+ * @param home the node and its current session
+ * @param seq increases with every change in this session
+ * @param users the decayed core-seconds per user, limited to the heaviest users
+ * @param loads each user's running and pending work; empty if no limits are set or the node
+ *     predates them
+ * @param next the job that would start next; null if there is none or the node does not report it
  */
 public record HomeUse(
     HostId home,
@@ -26,7 +26,7 @@ public record HomeUse(
     loads = loads == null ? Map.of() : Map.copyOf(loads);
   }
 
-  /** Of a home where nothing would start. */
+  /** Creates an entry for a home that has no job to start. */
   public HomeUse(HostId home, long seq, Map<String, Double> users, Map<String, UserLoad> loads) {
     this(home, seq, users, loads, null);
   }

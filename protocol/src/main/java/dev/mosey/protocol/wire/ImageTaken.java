@@ -4,13 +4,14 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * The target has the image, whole and checked; or it has not and the move is off.
+ * The target's reply to {@link TakeImage}: either it has received and verified the image, or the
+ * migration has failed.
  *
- * @param id the process
- * @param incarnation at the source
- * @param move the attempt's number
- * @param target the target in its present session
- * @param failed null when taken, else why not in one line
+ * @param id the task
+ * @param incarnation the attempt number at the source
+ * @param move the migration number
+ * @param target the target and its current session
+ * @param failed a one-line reason for the failure, or null on success
  */
 public record ImageTaken(ProcessId id, int incarnation, int move, HostId target, String failed)
     implements WireMessage {}

@@ -6,19 +6,20 @@ import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.load.LoadReport;
 
 /**
- * A host's standing acceptances (credits): the home may place so much there without asking. It
- * replaces the invitation before it and stands until replaced, used up, or older than the home's
- * bound. The host may still refuse what comes, when others were quicker.
+ * A capacity offer: a host's credit that lets a home place tasks without asking first. It replaces
+ * the previous offer, and is valid until it is replaced, used up or older than the home's limit.
+ * The host may still refuse a task if another home took the capacity first.
  *
- * @param host in its present session
- * @param seq grows with every invitation of this session
- * @param placed incarnations placed by this home that the host had accepted when it counted: starts
- *     under way are not counted twice
- * @param free what is free
- * @param slots how many processes more, at most
- * @param ahead how many beyond that may come and wait there, because those there end within moments
- * @param load of the host as it is now, when this answers an {@link Enquiry}; else null
- * @param kept what is kept beside that for one job, or null
+ * @param host the host and its current session
+ * @param seq increases with every offer in this session
+ * @param placed the number of this home's attempts that the host had accepted when it made the
+ *     offer, so that starts in flight are not counted twice
+ * @param free the free resources
+ * @param slots the maximum number of additional tasks
+ * @param ahead the number of further tasks that may be prefetched, because the running ones are
+ *     very short
+ * @param load the host's current load in a reply to an {@link Enquiry}, otherwise null
+ * @param kept the capacity reserved for one job in addition to this offer, or null
  */
 public record Invitation(
     HostId host,
@@ -30,13 +31,13 @@ public record Invitation(
     @JsonInclude(JsonInclude.Include.NON_NULL) LoadReport load,
     @JsonInclude(JsonInclude.Include.NON_NULL) KeptRoom kept)
     implements WireMessage {
-  /** Of a host that keeps nothing. */
+  /** Creates an offer from a host without a reservation. */
   public Invitation(
       HostId host, long seq, long placed, Resources free, int slots, int ahead, LoadReport load) {
     this(host, seq, placed, free, slots, ahead, load, null);
   }
 
-  /** Unasked. */
+  /** Creates an unsolicited offer, without a load report or reservation. */
   public Invitation(HostId host, long seq, long placed, Resources free, int slots, int ahead) {
     this(host, seq, placed, free, slots, ahead, null, null);
   }

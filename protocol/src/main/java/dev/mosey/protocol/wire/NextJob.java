@@ -1,9 +1,10 @@
 package dev.mosey.protocol.wire;
 
 /**
- * The job that a home would start in the next free slot; hosts decide by it whose turn it is.
+ * The job that a home would start in the next free slot. Hosts use it to share their capacity
+ * fairly among homes.
  *
- * @param user whose it is
- * @param priority lower = sooner
+ * @param user the job's owner
+ * @param priority lower values run first
  */
 public record NextJob(String user, int priority) {}

@@ -6,19 +6,20 @@ import dev.mosey.protocol.job.Blob;
 import dev.mosey.protocol.job.JobSpec;
 
 /**
- * Step 1 of a move: the source asks a target to reserve room. Nothing is durable; a reservation
- * lapses by itself.
+ * Step 1 of a migration: the source asks a target to reserve capacity. The reservation is not
+ * durable and expires automatically.
  *
- * @param id the process
- * @param incarnation at the source
- * @param move the attempt's number
- * @param spec what it is: the target checks kind, directory and resources
- * @param imageBytes expected size, for the target's bound; 0 unknown or none
- * @param base an older image that the source has: the target may bring it while the process runs
- *     on, and then only what has changed since. Null: the image comes as a whole
- * @param byBalancer whether nobody but the balancer wants it to move: then it takes no room that is
- *     kept for a job. Older nodes do not say, and it may
- * @param forFiles whether it returns to its home because it mostly waits for files there
+ * @param id the task
+ * @param incarnation the attempt number at the source
+ * @param move the migration number
+ * @param spec the job, whose kind, directory and resources the target checks
+ * @param imageBytes the expected image size, for the target's limit; 0 if unknown or there is no
+ *     image
+ * @param base an older image that the target may pre-copy while the task runs, so that only a delta
+ *     follows; null for a full transfer
+ * @param byBalancer true if the balancer initiated the migration, which then must not use capacity
+ *     reserved for a job; false from older nodes
+ * @param forFiles true if the task is returning to its home because it mostly waits for files there
  */
 public record Offer(
     ProcessId id,
@@ -30,7 +31,7 @@ public record Offer(
     boolean byBalancer,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean forFiles)
     implements WireMessage {
-  /** Creates an offer for another reason than the task's files. */
+  /** Creates an offer for a migration that is not caused by file access. */
   public Offer(
       ProcessId id,
       int incarnation,
@@ -42,7 +43,7 @@ public record Offer(
     this(id, incarnation, move, spec, imageBytes, base, byBalancer, false);
   }
 
-  /** Somebody wants it to move, and the image comes as a whole. */
+  /** Creates an offer for an explicitly requested migration without pre-copy. */
   public Offer(ProcessId id, int incarnation, int move, JobSpec spec, long imageBytes) {
     this(id, incarnation, move, spec, imageBytes, null, false);
   }

@@ -3,11 +3,11 @@ package dev.mosey.protocol.wire;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * The source gives the attempt up before it has asked for the commit: the target may free the
- * reservation.
+ * Tells the target to release its reservation, because the source abandoned the migration before
+ * requesting the commit.
  *
- * @param id the process
- * @param incarnation at the source
- * @param move the attempt's number
+ * @param id the task
+ * @param incarnation the attempt number at the source
+ * @param move the migration number
  */
 public record OfferWithdrawn(ProcessId id, int incarnation, int move) implements WireMessage {}

@@ -14,29 +14,29 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A home tells a host what to do with its guests. Sent as the answer to a {@link Report} and, with
- * the same content, at once when something was journalled that concerns the host. Obeyed only by
- * the session that it names, and only when newer than the last orders of these books.
+ * A home's instructions to a host about its tasks there. Sent in reply to each {@link Report}, and
+ * also immediately after the home journals an event that concerns the host. A host applies orders
+ * only if they name its current session and are newer than the last orders from these job records.
  *
- * @param books who orders
- * @param seq grows with every orders of this opening of the books to this host; older ones are
- *     dropped unread
- * @param to for which session they are
- * @param answers the newest report of that session that the home has read; leases granted here
- *     count from its sending. 0: none, no lease is granted
- * @param orders one for each guest concerned
- * @param specs what the jobs named in {@code Start} orders are, by job number
+ * @param books the id of the home's job records
+ * @param seq increases with every message to this host since the job records were opened; older
+ *     messages are dropped
+ * @param to the host session that is addressed
+ * @param answers the sequence number of the latest report that the home has read from that session.
+ *     Leases count from that report's send time; 0 means no report, and grants no lease
+ * @param orders one order per affected task
+ * @param specs the specifications of the jobs in {@code Start} orders, by job number
  */
 public record Orders(
     BooksId books, long seq, HostId to, long answers, List<Order> orders, Map<Long, JobSpec> specs)
     implements WireMessage {
-  /** Copies the collections; an order that this version does not know is left out. */
+  /** Copies the collections, dropping orders of types that this version does not know. */
   public Orders {
     orders = orders.stream().filter(Objects::nonNull).toList();
     specs = Map.copyOf(specs);
   }
 
-  /** What to do with one incarnation of one process. */
+  /** An instruction about one attempt of one task. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "o")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = Order.Start.class, name = "start"),
@@ -51,22 +51,22 @@ public record Orders(
     @JsonSubTypes.Type(value = Order.Save.class, name = "save")
   })
   public sealed interface Order {
-    /** The process. */
+    /** Returns the task's id. */
     ProcessId id();
 
-    /** Its incarnation; an order for another one is void. */
+    /** Returns the attempt number. The order has no effect on other attempts. */
     int incarnation();
 
     /**
-     * Journalled as placed on this host: run it, as soon as a lease covers it. Repeated until the
-     * host's report has it.
+     * Starts a task, whose placement the home has journalled, as soon as a lease covers it.
+     * Repeated until the host reports the task.
      *
-     * @param image from where to go on; null from the beginning
-     * @param move the number that the next attempt to move must exceed
-     * @param leaseMillis length of the lease counted from the sending of the answered report; 0 =
-     *     it needs none (the home's own host)
-     * @param entry the line of {@code --each-line}, or null
-     * @param now whether it is to run although there is no room, because somebody told it to
+     * @param image the image to resume from, or null to start from the beginning
+     * @param move the number that the task's next migration number must exceed
+     * @param leaseMillis the lease duration from the send time of the answered report; 0 on the
+     *     home's own host, which needs no lease
+     * @param entry the task's line from {@code --each-line}, or null
+     * @param now true if a user forced the start despite a lack of capacity
      */
     record Start(
         ProcessId id,
@@ -77,7 +77,7 @@ public record Orders(
         String entry,
         boolean now)
         implements Order {
-      /** To be run when there is room. */
+      /** Creates a start that waits for free capacity. */
       public Start(
           ProcessId id, int incarnation, Image image, int move, long leaseMillis, String entry) {
         this(id, incarnation, image, move, leaseMillis, entry, false);
@@ -85,18 +85,19 @@ public record Orders(
     }
 
     /**
-     * The lease of a guest that the report had, for this long from the sending of the answered
-     * report.
+     * Renews the lease of a reported task.
      *
-     * @param leaseMillis length; 0 = it needs none
+     * @param leaseMillis the lease duration from the send time of the answered report; 0 if no
+     *     lease is needed
      */
     record Renew(ProcessId id, int incarnation, long leaseMillis) implements Order {}
 
     /**
-     * End it; its end is reported as usual. Before it has started: refuse it for good.
+     * Terminates the attempt, whose exit is then reported normally. An attempt that has not started
+     * is refused permanently.
      *
-     * @param graceMillis between SIGTERM and SIGKILL; 0 = kill
-     * @param why one line
+     * @param graceMillis the delay between SIGTERM and SIGKILL; 0 kills immediately
+     * @param why a one-line reason
      * @param cause the code for {@code why}
      */
     record Stop(ProcessId id, int incarnation, long graceMillis, String why, Cause cause)
@@ -124,57 +125,59 @@ public record Orders(
     }
 
     /**
-     * The move that the host asked for was journalled: the target has it, this incarnation is over
-     * here. The image is kept until {@link Drop}.
+     * The home has committed the requested migration, so the target owns the task and this attempt
+     * is over. The source keeps the image until {@link Drop}.
      *
-     * @param move which attempt
+     * @param move the migration number
      */
     record Moved(ProcessId id, int incarnation, int move) implements Order {}
 
     /**
-     * The move that the host asked for was journalled as aborted: go on here.
+     * The home has journalled the requested migration as aborted, so the task resumes on the
+     * source.
      *
-     * @param move which attempt, and all before it
-     * @param why one line
+     * @param move the migration number; all lower numbers are aborted too
+     * @param why a one-line reason
      */
     record MoveAborted(ProcessId id, int incarnation, int move, String why) implements Order {}
 
     /**
-     * What the host still holds of this incarnation is recorded at home or of no use: forget it.
+     * Discards the host's remaining state for this attempt, which the home has recorded or does not
+     * need.
      */
     record Drop(ProcessId id, int incarnation) implements Order {}
 
     /**
-     * Move it to this node. Of the first release's form, and said by no release: hosts move what
-     * they are asked to over HTTP. It has no effect.
+     * An unused migration request that remains from the first release's wire format. No release
+     * sends it and hosts ignore it; migrations are requested over HTTP.
      *
-     * @param target where to, or null for anywhere else
-     * @param reason one word of the move ledger
+     * @param target the target node, or null for any other node
+     * @param reason the reason code for the move ledger
      */
     record PleaseMove(
         ProcessId id, int incarnation, dev.mosey.protocol.id.NodeName target, String reason)
         implements Order {}
 
     /**
-     * Deliver a signal to the body.
+     * Delivers a signal to the workload.
      *
-     * @param signal its number
-     * @param request unique per wish, so that a repeated order signals once
+     * @param signal the signal number
+     * @param request a unique request id, so that a repeated order signals only once
      */
     record Signal(ProcessId id, int incarnation, int signal, String request) implements Order {}
 
     /**
-     * Pack it and let it leave, or, if it can't be packed, let it stand still in its place; or the
-     * contrary. Said until the host's report agrees.
+     * Freezes or thaws a task. Freezing checkpoints and evicts the task or, if that is impossible,
+     * suspends it in place. Repeated until the host's report agrees.
      *
-     * @param frozen whether it is to be frozen; else it is to go on
+     * @param frozen true to freeze, false to thaw
      */
     record Freeze(ProcessId id, int incarnation, boolean frozen) implements Order {}
 
     /**
-     * Take a checkpoint of it now.
+     * Takes a checkpoint of the task now.
      *
-     * @param request unique per wish, so that a repeated order takes one
+     * @param request a unique request id, so that a repeated order takes only one checkpoint
      */
     record Save(ProcessId id, int incarnation, String request) implements Order {}
   }

@@ -3,14 +3,14 @@ package dev.mosey.protocol.wire;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * A chunk of a process's output on its way to its home, at most 32 KiB. Written by position: a
- * repeated chunk changes nothing.
+ * A chunk of at most 32 KiB of a task's output, sent to its home. It is written at its offset, so
+ * duplicates are harmless.
  *
- * @param id the process
- * @param incarnation which wrote it; older ones are refused
- * @param stream 1 = standard output, 2 = standard error
- * @param offset of its first byte from the beginning of the process
- * @param bytes what was written
+ * @param id the task
+ * @param incarnation the attempt that wrote it; stale attempts are refused
+ * @param stream 1 for stdout, 2 for stderr
+ * @param offset the offset of the first byte, counted from the task's first start
+ * @param bytes the output data
  */
 public record Output(ProcessId id, int incarnation, int stream, long offset, byte[] bytes)
     implements WireMessage {}

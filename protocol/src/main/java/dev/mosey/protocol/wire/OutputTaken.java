@@ -3,14 +3,14 @@ package dev.mosey.protocol.wire;
 import dev.mosey.protocol.id.ProcessId;
 
 /**
- * The home has synced this much of a stream to its disk; the host may forget it.
+ * Acknowledges output that the home has synced to disk, so that the host may discard it.
  *
- * @param id the process
- * @param incarnation which
- * @param stream 1 or 2
- * @param upTo offset of the first byte that it has not
- * @param refused null, or why it takes no more of it (an older incarnation, a full disk) in one
- *     line
+ * @param id the task
+ * @param incarnation the attempt number
+ * @param stream 1 for stdout, 2 for stderr
+ * @param upTo the offset of the first byte that is not acknowledged
+ * @param refused a one-line reason why the home accepts no more output, such as a stale attempt or
+ *     a full disk; otherwise null
  */
 public record OutputTaken(ProcessId id, int incarnation, int stream, long upTo, String refused)
     implements WireMessage {}

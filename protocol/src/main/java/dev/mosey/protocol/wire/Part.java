@@ -1,12 +1,12 @@
 package dev.mosey.protocol.wire;
 
 /**
- * A part of an envelope that is too large for one message. The receiver has the whole once it has
- * all parts; when one is lost the whole is, and is repaired as any other message.
+ * A fragment of an envelope that is too large for one message. Losing a fragment loses the whole
+ * envelope, which the protocol handles like any lost message.
  *
- * @param whole number of the envelope at its sender, in its present session
- * @param index of this part, from 0
- * @param count of all its parts
- * @param bytes of the envelope, those after the part before
+ * @param whole the envelope's id, unique within the sender's session
+ * @param index the zero-based index of this fragment
+ * @param count the total number of fragments
+ * @param bytes this fragment's slice of the encoded envelope
  */
 public record Part(long whole, int index, int count, byte[] bytes) implements WireMessage {}

@@ -15,22 +15,22 @@ import dev.mosey.protocol.job.Reason;
 import java.util.List;
 
 /**
- * A host tells a home all that it holds for it, whole, every second and at once after a change. The
- * list is complete: what is not in it, this host in this session does not have. A home answers with
- * {@link Orders}; what the two say to each other is all of the protocol between host and home, so a
- * lost message is repaired by the next one.
+ * A host's full list of the tasks that it holds for one home, sent every second and immediately
+ * after a change. Unless the report is partial, an unlisted task does not exist in this host
+ * session. The home replies with {@link Orders}. Both messages are level-triggered, so the next
+ * exchange makes up for a lost one.
  *
- * @param host the host in its present session
- * @param seq grows with every report of this session to this home; leases count from the sending of
- *     the report that orders answer
- * @param books the newest books of this home whose orders the host has obeyed, or null
- * @param guests everything of this home here
- * @param partial whether not all of it is in the list, because there was no room or because this
- *     version does not know a state: then what is not there may still be, also in a newer session
- * @param continues the oldest session whose guests may live on in this one, because each daemon
- *     since has handed them to the next; 0 = none but this session's own
- * @param machine tells the machines apart that have had this host's name: what another one runs is
- *     not for this one to say. Null from a version that does not know it: the same as before
+ * @param host the host and its current session
+ * @param seq increases with every report from this session to this home; orders refer to it to fix
+ *     the start of their leases
+ * @param books the newest job records of this home from which the host has accepted orders, or null
+ * @param guests all of this home's tasks on the host
+ * @param partial true if tasks were omitted, for lack of space or because this version does not
+ *     know their state. An unlisted task may then still exist, even in a newer session
+ * @param continues the oldest session whose tasks may have survived into this one through daemon
+ *     handovers; 0 if none
+ * @param machine distinguishes the machines that have used this host name, because one cannot
+ *     report on another's tasks. Null from older versions, which means the same machine as before
  */
 public record Report(
     HostId host,
@@ -42,8 +42,8 @@ public record Report(
     String machine)
     implements WireMessage {
   /**
-   * Copies the list; a guest in a state that this version does not know is left out, and the report
-   * is partial then: what is not in the list may still be there.
+   * Copies the list. Drops guests whose state this version does not know, and then marks the report
+   * as partial.
    */
   public Report {
     List<Guest> known =
@@ -52,40 +52,40 @@ public record Report(
     guests = known;
   }
 
-  /** A whole report. */
+  /** Creates a complete report from a session that inherited no tasks. */
   public Report(HostId host, long seq, BooksId books, List<Guest> guests) {
     this(host, seq, books, guests, false, 0);
   }
 
-  /** One that does not say which machine it is from. */
+  /** Creates a report without a machine id. */
   public Report(
       HostId host, long seq, BooksId books, List<Guest> guests, boolean partial, long continues) {
     this(host, seq, books, guests, partial, continues, null);
   }
 
-  /** The same with these guests. */
+  /** Returns a copy with these guests. */
   public Report with(List<Guest> others) {
     return new Report(host, seq, books, others, partial, continues, machine);
   }
 
-  /** The same, from this machine. */
+  /** Returns a copy with this machine id. */
   public Report from(String which) {
     return new Report(host, seq, books, guests, partial, continues, which);
   }
 
   /**
-   * One incarnation of one process, as its host sees it.
+   * One attempt of a task, as its host sees it.
    *
-   * @param id the process
-   * @param incarnation which one
-   * @param state what the host does with it
-   * @param cpuMillis processor time of this incarnation so far
-   * @param rssBytes resident memory now; of one that has ended the most that a process of it had,
-   *     where that is much
-   * @param progress what the body says of itself, at most 200 characters, or null
-   * @param wroteAtMillis when its output last grew here, epoch milliseconds by the host's clock; 0
-   *     = it has written nothing
-   * @param checkpointFailure the last failed checkpoint of this incarnation, or null
+   * @param id the task
+   * @param incarnation the attempt number
+   * @param state the attempt's state on the host
+   * @param cpuMillis the attempt's CPU time so far
+   * @param rssBytes the current resident memory; after the exit, the peak of its largest process,
+   *     if significant
+   * @param progress the workload's progress line of at most 200 characters, or null
+   * @param wroteAtMillis the time of its last output on this host, in epoch milliseconds on the
+   *     host's clock; 0 if none
+   * @param checkpointFailure the attempt's last failed checkpoint, or null
    */
   public record Guest(
       ProcessId id,
@@ -114,7 +114,7 @@ public record Report(
           id, incarnation, other, cpuMillis, rssBytes, progress, wroteAtMillis, checkpointFailure);
     }
 
-    /** One that has written nothing. */
+    /** Creates a guest that has written no output. */
     public Guest(
         ProcessId id,
         int incarnation,
@@ -125,7 +125,7 @@ public record Report(
       this(id, incarnation, state, cpuMillis, rssBytes, progress, 0);
     }
 
-    /** With nothing measured yet. */
+    /** Creates a guest without usage measurements. */
     public static Guest of(ProcessId id, int incarnation, GuestState state) {
       return new Guest(id, incarnation, state, 0, 0, null);
     }
@@ -134,13 +134,13 @@ public record Report(
   /**
    * A checkpoint that could not be taken, whether periodic or for a migration or freeze.
    *
-   * @param count how many checkpoints of the incarnation have failed, including this one
-   * @param atMillis epoch milliseconds by the host's clock
+   * @param count how many checkpoints of the attempt have failed, including this one
+   * @param atMillis epoch milliseconds on the host's clock
    * @param why the reason, in one line
    */
   public record CheckpointFailure(int count, long atMillis, String why) {}
 
-  /** What a host does with an incarnation. */
+  /** The state of an attempt on its host. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "s")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = GuestState.Preparing.class, name = "preparing"),
@@ -151,46 +151,47 @@ public record Report(
     @JsonSubTypes.Type(value = GuestState.Ended.class, name = "ended")
   })
   public sealed interface GuestState {
-    /** Accepted; it waits for a lease, an image or a slot, and does not run. */
+    /** The attempt was accepted, but is still waiting for a lease, an image or a slot. */
     record Preparing() implements GuestState {}
 
     /**
-     * Its body runs, or is about to, or is paused on the host's own account.
+     * The workload is running, about to run, or paused by the host.
      *
-     * @param startedAtMillis epoch milliseconds by the host's clock
-     * @param checkpoint the newest checkpoint that the host has of this incarnation and the home
-     *     may not have yet, or null
-     * @param frozen whether it stands still in its place, because it can't be packed and was to be
-     *     frozen, or for its host's owner
-     * @param by {@code OWNER} when it goes on by itself, as soon as its host's owner needs that no
-     *     more; else null
+     * @param startedAtMillis the start time, in epoch milliseconds on the host's clock
+     * @param checkpoint the attempt's newest checkpoint, which the home may not have yet, or null
+     * @param frozen true if the workload is suspended in place, either because a freeze could not
+     *     checkpoint it or for the host's owner
+     * @param by {@code OWNER} if it resumes automatically when the owner no longer needs the
+     *     machine; otherwise null
      */
     record Running(long startedAtMillis, Image checkpoint, boolean frozen, FrozenBy by)
         implements GuestState {
-      /** One that stands still for nobody but its home. */
+      /** Creates the state of a task that is not suspended for the host's owner. */
       public Running(long startedAtMillis, Image checkpoint, boolean frozen) {
         this(startedAtMillis, checkpoint, frozen, null);
       }
 
-      /** One that is not frozen. */
+      /** Creates the state of a task that is not frozen. */
       public Running(long startedAtMillis, Image checkpoint) {
         this(startedAtMillis, checkpoint, false);
       }
     }
 
     /**
-     * Paused at a safe point, or ended there when it begins again; the host asks the home to give
-     * it to the target and does nothing with it until the home has said placed or aborted.
+     * The host asks the home to commit a migration. The workload is paused at a safe point, or
+     * terminated if it will restart on the target. The host does nothing with it until the home
+     * commits or aborts.
      *
-     * @param move the number of this attempt; grows with every attempt of this process, over all
-     *     hosts
-     * @param target who holds the image, checked
-     * @param image what was packed; null when it begins again
-     * @param ends how much of its output was produced
-     * @param reason why it moves, one word of the move ledger: {@code balance}, {@code hand},
-     *     {@code drain}, ...
-     * @param predictedGainSeconds what the policy expects; 0 when moved by hand
-     * @param pausedAtMillis epoch milliseconds of the safe point
+     * @param move the migration number, which increases with every attempted migration of this task
+     *     across all hosts
+     * @param target the host that holds the verified image
+     * @param image the checkpoint, or null if the task restarts
+     * @param ends the output offsets at the safe point
+     * @param reason the reason code for the move ledger, such as {@code balance}, {@code hand} or
+     *     {@code drain}
+     * @param predictedGainSeconds the time that the balancer expects to save; 0 for a manual
+     *     migration
+     * @param pausedAtMillis the time of the safe point, in epoch milliseconds
      */
     record AsksToMove(
         int move,
@@ -203,16 +204,16 @@ public record Report(
         implements GuestState {}
 
     /**
-     * It runs here no longer, its body is gone, and it never will in this incarnation; the host
-     * keeps what it has until the home orders it dropped. After a move, or when the lease lapsed,
-     * or when its first start was refused.
+     * The workload is gone and this attempt will never run here again, for example after a
+     * migration, an expired lease or a refused first start. The host keeps the attempt's data until
+     * the home orders a drop.
      *
-     * @param image its last checkpoint taken here, or null
-     * @param ends how much of its output the host has handed over
-     * @param why one line
-     * @param cutOff whether its lease lapsed although the host was awake: it was cut off from the
-     *     home, and nothing that ran here was to blame
-     * @param frozen by whom it was frozen, or null when it left for another reason
+     * @param image the last checkpoint taken on this host, or null
+     * @param ends the offsets up to which the host has delivered output
+     * @param why a one-line reason
+     * @param cutOff true if the lease expired while the host was running normally, so that a
+     *     partition is to blame rather than a task
+     * @param frozen the initiator of the freeze, or null if the task left for another reason
      * @param cause the code for {@code why}
      */
     record Left(
@@ -234,66 +235,70 @@ public record Report(
         return Reason.of(cause, why);
       }
 
-      /** For another reason than that it was frozen. */
+      /** Creates the state of a task that was not frozen. */
       public Left(Image image, OutputEnds ends, String why, boolean cutOff) {
         this(image, ends, why, cutOff, null);
       }
 
-      /** For another reason than its lease. */
+      /** Creates the state of a task that was neither frozen nor cut off from its home. */
       public Left(Image image, OutputEnds ends, String why) {
         this(image, ends, why, false);
       }
     }
 
     /**
-     * Never started here and never will in this incarnation.
+     * The attempt never started on this host and never will.
      *
-     * @param code why, for the policy
-     * @param why the same in a sentence
+     * @param code the reason, for scheduling decisions
+     * @param why the reason, as a sentence for users
      */
     record Refused(RefusalCode code, String why) implements GuestState {}
 
     /**
-     * Ended by itself, by a signal, or by its limit; all its output has been taken by the home.
+     * The workload exited, or was killed by a signal or a limit, and the home has acknowledged all
+     * its output.
      *
-     * @param exit how
-     * @param ends how much output there is
-     * @param startedAtMillis epoch milliseconds
-     * @param endedAtMillis epoch milliseconds
-     * @param files what it has left behind and is to be brought home, or null
+     * @param exit how it exited
+     * @param ends the final output offsets
+     * @param startedAtMillis the start time, in epoch milliseconds
+     * @param endedAtMillis the exit time, in epoch milliseconds
+     * @param files the archive of result files for the home to fetch, or null
      */
     record Ended(Exit exit, OutputEnds ends, long startedAtMillis, long endedAtMillis, Image files)
         implements GuestState {
-      /** It has left no files. */
+      /** Creates the state of a task without result files. */
       public Ended(Exit exit, OutputEnds ends, long startedAtMillis, long endedAtMillis) {
         this(exit, ends, startedAtMillis, endedAtMillis, null);
       }
     }
   }
 
-  /** Why a host does not start an incarnation. */
+  /** The reason why a host refuses to start an attempt. */
   public enum RefusalCode {
-    /** No slot or no memory is free any more: another host, or later. */
+    /** The host has no free slot or memory. The task can run elsewhere or later. */
     FULL,
     /** The host is blocked, draining or shutting down. */
     BLOCKED,
-    /** The working directory does not exist there. */
+    /** The working directory does not exist on the host. */
     NO_DIRECTORY,
-    /** The command does not exist there. */
+    /** The command does not exist on the host. */
     NO_COMMAND,
-    /** The command is there but can't be executed. */
+    /** The command exists but is not executable. */
     NOT_EXECUTABLE,
     /** An image or blob could not be fetched or failed its checksum. */
     NO_IMAGE,
-    /** The order was meant for another session, or came from books that the host does not obey. */
+    /**
+     * The order was addressed to another session, or came from job records that the host does not
+     * accept.
+     */
     STALE,
-    /** It was stopped before it started. */
+    /** The attempt was stopped before it started. */
     STOPPED,
-    /** The host can't run this kind of body. */
+    /** The host cannot run this kind of workload. */
     NOT_ABLE,
-    /** Its disk has no room for an image or blob: that says nothing against these. */
+    /** The host lacks the disk space for an image or blob, which may itself be intact. */
     NO_SPACE,
-    /** It has no such user, or runs none of that user's jobs: that holds for all of them. */
+    /** The user is unknown or not allowed on the host. This applies to all of that user's jobs. */
     NO_USER,
     /** The host has the image, but could not restore it. Another host may succeed. */
     RESTORE_FAILED,
@@ -305,14 +310,13 @@ public record Report(
   }
 
   /**
-   * How many bytes of each stream this incarnation's log has, counted from the beginning of the
-   * process.
+   * The end offsets of an attempt's output streams, counted from the task's first start.
    *
-   * @param stdout bytes
-   * @param stderr bytes
+   * @param stdout the length of stdout in bytes
+   * @param stderr the length of stderr in bytes
    */
   public record OutputEnds(long stdout, long stderr) {
-    /** Nothing said yet. */
+    /** The offsets before any output. */
     public static final OutputEnds NONE = new OutputEnds(0, 0);
   }
 }

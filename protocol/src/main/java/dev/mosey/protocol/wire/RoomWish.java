@@ -5,14 +5,14 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.job.Resources;
 
 /**
- * The first job of a home's queue that fits nowhere, for which a host is to keep room. It holds
- * until the home's next {@link Enquiry}, and lapses when that does not come.
+ * A reservation request: asks a host to reserve capacity for the first job in a home's queue that
+ * fits on no host. The home's next {@link Enquiry} replaces it, and it expires if none arrives.
  *
- * @param job which
- * @param request of one of its tasks
- * @param priority lower = sooner
- * @param waitedMillis how long it has waited
- * @param user whose job it is; null from nodes that do not tell it
+ * @param job the job's id
+ * @param request the resources of one of its tasks
+ * @param priority lower values run first
+ * @param waitedMillis how long the job has been pending
+ * @param user the job's owner; null from nodes that do not report it
  */
 public record RoomWish(
     JobId job,
@@ -20,7 +20,7 @@ public record RoomWish(
     int priority,
     long waitedMillis,
     @JsonInclude(JsonInclude.Include.NON_NULL) String user) {
-  /** Of nobody in particular. */
+  /** Creates a request without a user. */
   public RoomWish(JobId job, Resources request, int priority, long waitedMillis) {
     this(job, request, priority, waitedMillis, null);
   }

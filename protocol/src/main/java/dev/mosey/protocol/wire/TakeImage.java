@@ -4,15 +4,15 @@ import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 
 /**
- * Step 2 of a move: the process is paused and packed; the target is to take the image and check it.
- * A small image comes along, a large one is fetched from the source over a stream connection of its
- * own. Also sent ahead, while the process still runs, with what is already known.
+ * Step 2 of a migration: the source has paused and checkpointed the task, and asks the target to
+ * fetch and verify the image. A small image is inlined; a large one is fetched over a separate
+ * stream connection. Also sent in advance, while the task still runs, with the data known so far.
  *
- * @param id the process
- * @param incarnation at the source
- * @param move the attempt's number
- * @param image what to take; null when it begins again
- * @param inline the bytes themselves when small (at most 32 KiB), else null
+ * @param id the task
+ * @param incarnation the attempt number at the source
+ * @param move the migration number
+ * @param image the image to fetch, or null if the task restarts
+ * @param inline the image's content if it is at most 32 KiB, otherwise null
  */
 public record TakeImage(ProcessId id, int incarnation, int move, Image image, byte[] inline)
     implements WireMessage {}

@@ -1,20 +1,20 @@
 package dev.mosey.protocol.wire;
 
 /**
- * What the jobs of one user have and want, at one home or at several.
+ * One user's running and pending work, at one home or summed over several.
  *
- * @param running tasks that have a host
- * @param waiting tasks that wait, whatever for
- * @param cores of those that have a host, as they asked for them
- * @param memoryMb the same of memory; who did not ask counts with none
+ * @param running the number of tasks assigned to a host
+ * @param waiting the number of tasks that are pending for any reason
+ * @param cores the cores requested by the assigned tasks
+ * @param memoryMb the memory requested by the assigned tasks; a task without a request counts as 0
  */
 public record UserLoad(long running, long waiting, double cores, double memoryMb) {
-  /** Nothing. */
+  /** The load of a user without tasks. */
   public static final UserLoad NONE = new UserLoad(0, 0, 0, 0);
 
   private static final double PARTS = 1_000;
 
-  /** Both together. */
+  /** Returns the component-wise sum. */
   public UserLoad plus(UserLoad other) {
     return new UserLoad(
         running + other.running,
@@ -23,12 +23,12 @@ public record UserLoad(long running, long waiting, double cores, double memoryMb
         even(memoryMb + other.memoryMb));
   }
 
-  /** What is left without these. */
+  /** Returns the component-wise difference. */
   public UserLoad minus(UserLoad other) {
     return plus(new UserLoad(-other.running, -other.waiting, -other.cores, -other.memoryMb));
   }
 
-  /** So that what was added and taken away again leaves nothing. */
+  /** Rounds to three decimals, so that adding and then subtracting an amount leaves no residue. */
   private static double even(double sum) {
     return Math.rint(sum * PARTS) / PARTS;
   }

@@ -4,16 +4,15 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
 /**
- * What one node sends another. Every message is idempotent and numbered where order matters; one
- * beyond 64 KiB, once serialized, travels as {@link Part}s. It is sent at most once and may be
- * lost, repeated or overtaken. Repair is always the next {@link Report} and the {@link Orders} that
- * answer it. Fields are only ever added; a message that the other side does not know is dropped by
- * it.
+ * A message between nodes. Messages are idempotent, and have sequence numbers where order matters.
+ * One that exceeds 64 KiB when serialized is split into {@link Part}s. The transport never retries,
+ * and receivers must tolerate loss, duplication and reordering; the next {@link Report} and its
+ * {@link Orders} restore agreement. Fields are only ever added, and receivers drop unknown message
+ * types.
  *
- * <p>Each has a logical name and version, never that of its class: with it the message is found on
- * the other side, whatever becomes of the code.
+ * <p>Each type has a logical name and version, so the wire format does not depend on class names.
  *
- * <p>No message holds an actor reference: nodes are addressed by name, in an {@link Envelope}.
+ * <p>Messages never contain actor references. An {@link Envelope} addresses nodes by name.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "m")
 @JsonSubTypes({
@@ -51,7 +50,7 @@ public sealed interface WireMessage
         Call,
         CallAnswer,
         Part {
-  /** The logical name and version of a message, for instance {@code report/1}. */
+  /** Returns a message's logical name and version, such as {@code report/1}. */
   static String nameOf(WireMessage message) {
     for (JsonSubTypes.Type type : WireMessage.class.getAnnotation(JsonSubTypes.class).value()) {
       if (type.value() == message.getClass()) {

@@ -9,19 +9,19 @@ import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Watches the actors that make a node. When one of them has failed, the node ends, so that whoever
- * looks after it (systemd, an operator) sees that and starts it again from its books: a node that
- * lacks one would take work and do nothing with it.
+ * Watches the node's essential actors and shuts the node down when one fails, so that systemd or an
+ * operator notices and restarts it from its job records. Otherwise the node would accept work and
+ * never process it.
  */
 final class ActorWatchdog {
   private ActorWatchdog() {}
 
   /**
-   * The watcher.
+   * Creates the watchdog's behavior.
    *
-   * @param vital the actors, by the word that a user knows
-   * @param ending whether the node ends anyway, so that what stops has been told to
-   * @param broken told with one line; once, because the node ends then
+   * @param vital the actors to watch, by their user-facing names
+   * @param ending true while the node is shutting down, when actors are expected to stop
+   * @param broken receives a one-line error message, at most once
    */
   static Behavior<Void> create(
       Map<String, ActorRef<?>> vital, BooleanSupplier ending, Consumer<String> broken) {

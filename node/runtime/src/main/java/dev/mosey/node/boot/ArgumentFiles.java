@@ -12,13 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Files of words for a command line, named as {@code @FILE}: blanks and line ends part the words,
- * quotes keep blanks, {@code #} begins a comment. {@code @@word} is {@code @word} itself.
+ * Expands {@code @FILE} arguments on a command line. In the file, whitespace separates arguments,
+ * quotes preserve spaces, and {@code #} starts a comment. {@code @@word} escapes a literal {@code
+ * @word}.
  */
 final class ArgumentFiles {
   private ArgumentFiles() {}
 
-  /** The same words, with those of each file in its place; where there is none, the word stays. */
+  /**
+   * Replaces each file reference with the arguments in that file. A reference to a missing file is
+   * left as is.
+   */
   static List<String> expanded(String... words) {
     List<String> all = new ArrayList<>();
     for (String word : words) {

@@ -21,8 +21,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * {@code mos_checkconf}: all faults of a configuration at once, by the code that a node reads it
- * with, and nothing is started.
+ * Entry point of {@code mos_checkconf}, which reports all errors in a configuration at once. It
+ * uses the daemon's own settings loader and starts nothing.
  */
 public final class CheckConfMain {
   private static final int FAULTS = 1;
@@ -37,7 +37,10 @@ public final class CheckConfMain {
     this.json = json;
   }
 
-  /** The model, from which help, manual page and completions come too. */
+  /**
+   * Returns the command definition, from which help, the manual page and completions are also
+   * generated.
+   */
   public static Command<?> command() {
     return Command.named("mos_checkconf", "Check a node's configuration")
         .details(
@@ -62,7 +65,7 @@ public final class CheckConfMain {
             "MOSD_SLOTS=many mos_checkconf");
   }
 
-  /** Checks and exits with the status. */
+  /** Runs the check and exits with its status. */
   public static void main(String[] arguments) {
     int status = run(arguments, System.getenv(), System.out, System.err);
     System.out.flush();

@@ -33,18 +33,22 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Reads and changes a user's configuration file for the tools {@code setpe}, {@code mosconf} and
- * {@code mosixd}, which know nothing of a node's settings. One question as JSON on standard input:
+ * Reads and edits a user's configuration file on behalf of {@code setpe}, {@code mosconf} and
+ * {@code mosixd}, which cannot parse node settings themselves. It reads one JSON request from
+ * stdin:
  *
- * <pre>{@code {"file": PATH?, "key_dir": PATH?, "get": [KEY...], "set": {KEY: TEXT | [TEXT...]}}}
- * </pre>
+ * <pre>{@code
+ * {"file": PATH?, "key_dir": PATH?, "get": [KEY...], "set": {KEY: TEXT | [TEXT...]}}
+ * }</pre>
  *
- * <p>and one answer on standard output: {@code file}, {@code exists}, {@code changed}; for each key
- * asked for or set, in {@code values}, its {@code value} by the file, whether that {@code set} it,
- * and the environment {@code variable} that wins over it; {@code faults} and {@code warnings} as
- * {@code mos_checkconf} has them. With a fault nothing is changed, and the file is replaced as a
- * whole or not at all. Environment variables {@code MOSD_...} are left out: they are not the
- * file's.
+ * <p>The response on stdout has the fields {@code file}, {@code exists}, {@code changed} and {@code
+ * values}, and the {@code faults} and {@code warnings} that {@code mos_checkconf} would report. For
+ * each requested or updated key, {@code values} has the {@code value} according to the file, the
+ * {@code default}, whether the file has {@code set} the key, and any environment {@code variable}
+ * that overrides it.
+ *
+ * <p>The file is replaced atomically, and only if the result is valid. Values and validation ignore
+ * the {@code MOSD_...} environment variables, because they are not part of the file.
  */
 public final class ConfigureMain {
   private final Map<String, String> environment;
@@ -53,7 +57,7 @@ public final class ConfigureMain {
     this.environment = environment;
   }
 
-  /** Answers one question and ends. */
+  /** Handles one request and exits. */
   public static void main(String[] arguments) throws IOException {
     run(System.getenv(), System.in, System.out);
     System.out.flush();
@@ -72,7 +76,7 @@ public final class ConfigureMain {
             named == null ? null : Path.of(named),
             question.path("key_dir").asText(null),
             environment);
-    // What a link points to is replaced, not the link.
+    // Replace the target of a symbolic link, not the link itself.
     file = Files.exists(file) ? file.toRealPath() : file.toAbsolutePath().normalize();
     Map<String, Object> wanted = wanted(question.path("set"));
     ConfigProblems problems = new ConfigProblems();
@@ -112,7 +116,7 @@ public final class ConfigureMain {
     return answer(file, changed, settings, keys, problems);
   }
 
-  /** Unless the file as it is has been found wrong already: that is the cause then. */
+  /** Records an error, unless the existing file already has one, which is then the root cause. */
   private static void refuse(ConfigProblems problems, String what, String hint) {
     if (problems.refusals().isEmpty()) {
       problems.refuse(what, hint);
@@ -136,7 +140,7 @@ public final class ConfigureMain {
     Config all = settings.all();
     Config reference = ConfigFactory.defaultReference();
     ObjectNode values = answer.putObject("values");
-    // What is not known is among the faults.
+    // Unknown keys are reported as errors instead.
     for (String key : keys.stream().filter(reference::hasPath).toList()) {
       ObjectNode value = values.putObject(key);
       value.set("value", Json.MAPPER.valueToTree(all.getValue(key).unwrapped()));
@@ -168,18 +172,19 @@ public final class ConfigureMain {
     return wanted;
   }
 
-  /** A file beside it with this text, on the disk. */
+  /** Writes the text to a temporary file in the same directory, syncs it and returns its path. */
   private static Path written(Path file, String text) throws IOException {
     Path directory = file.toAbsolutePath().getParent();
     if (!Files.isDirectory(directory)) {
-      // It will have the cluster's key.
+      // The directory is private because it will also hold the cluster key.
       Files.createDirectories(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
     Path written = Files.createTempFile(directory, "." + file.getFileName() + ".", ".new");
     if (Files.exists(file)) {
-      // A file may have a password in it: it stays as closed as it was. A new one is its owner's.
+      // The file may contain a password, so keep its permissions. A new file is accessible only to
+      // its owner.
       Files.setPosixFilePermissions(written, Files.getPosixFilePermissions(file));
     }
     try (FileChannel channel = FileChannel.open(written, StandardOpenOption.WRITE)) {
@@ -199,7 +204,7 @@ public final class ConfigureMain {
     }
   }
 
-  /** What was found in the new text is said of the file whose text it would be. */
+  /** Returns the problems with the temporary file's name replaced by the real file's name. */
   private static ConfigProblems renamed(ConfigProblems found, Path written, Path file) {
     ConfigProblems renamed = new ConfigProblems();
     String before = written.getFileName().toString();

@@ -4,11 +4,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Halts the daemon before a certain step of the protocol, as when its machine loses power: nothing
- * is closed, nobody is told. For proofs.
+ * Halts the daemon just before a chosen protocol step to simulate a power failure: nothing is
+ * closed and no peer is notified. Used by fault-injection tests.
  */
 final class CrashInjector implements Consumer<Object> {
-  /** As of a process that was killed. */
+  /** The exit status of a process killed by SIGKILL. */
   static final int STATUS = 137;
 
   private final String step;
@@ -16,10 +16,10 @@ final class CrashInjector implements Consumer<Object> {
   private final Runnable halt;
 
   /**
-   * Halts with {@link #STATUS}.
+   * Creates an injector that halts the JVM with {@link #STATUS}.
    *
-   * @param step simple name of an effect's class; empty = never
-   * @param count before which of them, from 1
+   * @param step the simple class name of the effect to crash before; empty to never crash
+   * @param count the occurrence of that effect to crash before, starting at 1
    */
   CrashInjector(String step, int count) {
     this(step, count, () -> Runtime.getRuntime().halt(STATUS));

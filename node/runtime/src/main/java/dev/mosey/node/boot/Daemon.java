@@ -49,18 +49,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of the daemon, from settings that were checked to its end. In this order:
+ * Runs one session of the daemon with validated settings. The startup sequence is:
  *
  * <ol>
- *   <li>the cluster's key, made if there is none;
- *   <li>the data directory: locked, its session raised, its stores opened;
- *   <li>what an earlier daemon left running is ended;
- *   <li>the keeper;
- *   <li>the actors, which open the books and the HTTP interface;
- *   <li>the cluster: knock, join, up; the ready line.
+ *   <li>load the cluster key, or generate one;
+ *   <li>lock the data directory, increment its session number and open its stores;
+ *   <li>kill the processes left by an earlier daemon;
+ *   <li>start the keeper;
+ *   <li>start the actors, which open the job records and the HTTP API;
+ *   <li>contact the seeds, join the cluster and print the ready line.
  * </ol>
  *
- * <p>A stop goes the other way: drain, leave, actors, keeper, stores.
+ * <p>Shutdown runs in reverse: drain, leave the cluster, stop the actors and the keeper, close the
+ * stores.
  */
 final class Daemon {
   private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
@@ -81,34 +82,35 @@ final class Daemon {
   private HostHandoverState left;
   private Optional<String> passedOn = Optional.empty();
 
-  /** What the main thread waits for. */
+  /** An event handled by the main thread. */
   private sealed interface Happened {
-    /** Somebody wants it to end, after so long a drain. */
+    /** A request to shut down after draining for at most the given time. */
     record Stop(String signal, Duration drain) implements Happened {}
 
-    /** Somebody wants another daemon to take its place, at this address or null. */
+    /**
+     * A request to restart in place. The host is the new advertised address, or null to keep the
+     * current one.
+     */
     record Restart(String host) implements Happened {}
 
-    /** The cluster does not let it in. */
+    /** The cluster refused to admit this node. */
     record NotLetIn(Reason why) implements Happened {}
 
-    /** The membership is another one. */
     record Changed(MembershipView view) implements Happened {}
 
-    /** It can't go on. */
+    /** The node has failed and must exit. */
     record Broken(String why) implements Happened {}
   }
 
   /**
-   * A daemon that has not begun.
+   * Creates a daemon without starting it.
    *
-   * @param restoreFrom a backup to bring the books back from, or null
-   * @param deputyBy the node that has started this one as the deputy of a home that is away, or
-   *     null
-   * @param foresight what the next daemon, at the address given or null, will find wrong with its
-   *     settings; empty when that can't be known
-   * @param out for the ready line
-   * @param err for why that is late
+   * @param restoreFrom the backup to restore the job records from, or null
+   * @param deputyBy the node that started this daemon as the deputy of an unreachable home, or null
+   * @param foresight given the new advertised address or null, returns the configuration problems
+   *     that a restarted daemon would find; empty if they cannot be predicted
+   * @param out receives the ready line
+   * @param err receives the reasons why joining the cluster is delayed
    */
   Daemon(
       NodeSettings settings,
@@ -127,14 +129,14 @@ final class Daemon {
   }
 
   /**
-   * Runs until it is stopped; returns the exit status.
+   * Runs the daemon until it is stopped, and returns the exit status.
    *
-   * @throws DaemonException with a line for the user
+   * @throws DaemonException with a user-facing message if the daemon cannot start or fails
    */
   int run() {
     checkFree(settings.network().port(), "port");
     checkFree(settings.network().httpPort(), "http-port");
-    // Beside the opening of the store; before the first connection.
+    // Loads in parallel with opening the store, and must finish before the first connection.
     CompletableFuture<Boolean> crypto = CompletableFuture.supplyAsync(NativeCrypto::install);
     ClusterKey key = key(crypto::join);
     try (NodeStore store = store()) {
@@ -162,25 +164,26 @@ final class Daemon {
     } catch (KeeperException failed) {
       throw new DaemonException(DaemonException.REFUSED, failed.getMessage(), null);
     } finally {
-      // Else it stays until the next daemon's replaces it: tools wait for that one.
+      // On a restart the run file stays until the successor replaces it, so that tools wait for the
+      // successor.
       if (note != null && !isToBeFollowed()) {
         note.remove(keys);
       }
     }
   }
 
-  /** Whether another daemon is to take this one's place in this process, now that it has ended. */
+  /** True if, after this daemon has stopped, a successor should be started in the same process. */
   boolean isToBeFollowed() {
-    // A stop of which the next one will not know is for this one.
+    // A pending stop that was not forwarded to the successor cancels the restart.
     return toBeFollowed && (passedOn.isPresent() || stop().isEmpty());
   }
 
-  /** The address by which others are to reach that one, or null for the same. */
+  /** Returns the successor's advertised address, or null if it is unchanged. */
   String successorsHost() {
     return successorsHost;
   }
 
-  /** What that one is left, or null. */
+  /** Returns the state to hand over to the successor, or null. */
   HostHandoverState left() {
     return left;
   }
@@ -257,8 +260,9 @@ final class Daemon {
   }
 
   /**
-   * It can't go on. Where its books have been taken over, being frozen or cut off for too long, the
-   * next daemon asks for them back; a deputy is not needed then.
+   * Shuts down after a fatal error. If the job records were taken over because this node was paused
+   * or partitioned for too long, restarts instead, so that the successor reclaims them. A deputy
+   * never restarts.
    */
   private void brokenOff(NodeStore store, String why) {
     if (store.books().isTaken() && deputyBy.isEmpty()) {
@@ -270,7 +274,8 @@ final class Daemon {
   }
 
   /**
-   * Once cut off for too long it meets the deputy in the cluster: that one is asked for the books.
+   * Returns the event for a refused join. A home that lost its writer lease in a long partition
+   * finds its deputy in the cluster, so it restarts to reclaim the job records.
    */
   private Happened notLetIn(NodeStore store, Reason why) {
     return deputyBy.isEmpty() && !store.books().holdsRight()
@@ -278,7 +283,10 @@ final class Daemon {
         : new Happened.NotLetIn(why);
   }
 
-  /** Its books did not open, and need not any more. */
+  /**
+   * Handles a stop, restart or failure that occurred before the job records were open. Returns the
+   * exit status.
+   */
   private int endEarly() {
     for (Happened one : happened) {
       if (one instanceof Happened.Restart) {
@@ -300,7 +308,10 @@ final class Daemon {
         "no accepted job is lost; fix the problem, then start the node again");
   }
 
-  /** Of this node for homes that are away; a deputy has none, and looks whether it is still one. */
+  /**
+   * Starts managing this node's deputies for unreachable homes. A node that is itself a deputy
+   * starts none, and only checks whether it is still needed.
+   */
   private StandbyHomes deputies(
       NodeStore store, ClusterTransport office, ClusterLifecycle cluster) {
     if (deputyBy.isPresent()) {
@@ -350,12 +361,12 @@ final class Daemon {
     }
   }
 
-  /** A second signal while draining: whoever sends it does not want to wait. */
+  /** True if another stop request arrived during the drain, which cuts the drain short. */
   private boolean isStoppedAgain() {
     return stop().isPresent();
   }
 
-  /** The signal of a stop that waits to be heeded. */
+  /** Returns the signal of the first stop request that is still queued. */
   private Optional<String> stop() {
     return happened.stream()
         .filter(Happened.Stop.class::isInstance)
@@ -444,7 +455,10 @@ final class Daemon {
     }
   }
 
-  /** The JDK's own code takes longer to make one than to load the native code for it. */
+  /**
+   * Loads or generates the cluster key. Generation waits for the native crypto provider, because
+   * loading it is faster than generating a key with the JDK's provider.
+   */
   private ClusterKey key(Runnable crypto) {
     try {
       return ClusterKey.open(keys, crypto);
@@ -489,7 +503,10 @@ final class Daemon {
     }
   }
 
-  /** The keeper that was left with its bodies; or, once nothing of before runs, a new one. */
+  /**
+   * Adopts the previous daemon's keeper and its workloads if possible. Otherwise kills leftover
+   * processes and starts a new keeper.
+   */
   private RestartingKeeper keeper(String fence, HostHandoverState before, boolean isNew) {
     Consumer<String> givenUp =
         why ->
@@ -511,7 +528,7 @@ final class Daemon {
         LOG.warn("event=nothing-taken-over reason=\"{}\"", gone.getMessage());
       }
     }
-    // What bears a new directory's fence can't be there yet.
+    // No process can carry the fence token of a new data directory, so there is nothing to sweep.
     if (!isNew) {
       sweep(fence);
     }

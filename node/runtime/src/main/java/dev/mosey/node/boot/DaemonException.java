@@ -1,13 +1,16 @@
 package dev.mosey.node.boot;
 
-/** The daemon can't do what it was asked to; one line for the user, and what to do about it. */
+/** A fatal daemon error, with a one-line message for the user and an optional hint. */
 final class DaemonException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The user asked for something that can't be. */
+  /** Exit status for invalid arguments or settings. */
   static final int USAGE = 2;
 
-  /** It was a good wish, but circumstances or other nodes refuse it. */
+  /**
+   * Exit status for a valid invocation that failed because of the environment or was refused by
+   * other nodes.
+   */
   static final int REFUSED = 1;
 
   private final String hint;
@@ -19,12 +22,11 @@ final class DaemonException extends RuntimeException {
     this.hint = hint;
   }
 
-  /** What to do, or null. */
+  /** Returns advice on how to fix the error, or null. */
   String hint() {
     return hint;
   }
 
-  /** With which status the daemon ends. */
   int exit() {
     return exit;
   }

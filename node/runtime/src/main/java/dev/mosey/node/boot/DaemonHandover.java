@@ -17,45 +17,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A daemon is followed by another in the same process: what the first one leaves in a file, the
- * second takes. The file is of use to nobody else, for it names the process.
+ * Restarts the daemon in place with {@code exec}, passing state to the successor through a file.
+ * The file identifies the process, so any other process ignores it.
  */
 final class DaemonHandover {
   private static final Logger LOG = LoggerFactory.getLogger(DaemonHandover.class);
   private static final int START_FIELD = 19;
   private static final String RESTORE = "--restore-from";
 
-  /** Of when the files are that run here; what lies there later may be another version. */
+  /**
+   * The change times of the class path's files when this class was loaded. A later difference may
+   * mean an upgrade.
+   */
   private static final List<Object> BUILT = built();
 
   private DaemonHandover() {}
 
   /**
-   * What is left.
+   * The content of the handover file.
    *
-   * @param pid of this process
-   * @param startTicks when it started, by its kernel: another process of the same number is told
-   *     apart by it
-   * @param left what is left
+   * @param pid the id of the process that wrote the file
+   * @param startTicks the process's start time in kernel clock ticks, which guards against pid
+   *     reuse
+   * @param left the state for the successor
    */
   private record Will(long pid, String startTicks, Left left) {}
 
   /**
-   * What one daemon leaves to the next.
+   * The state that a daemon passes to its successor.
    *
-   * @param over what runs
-   * @param stop the signal that told this process to end while the one handed over to the other, or
-   *     null: the other will do it
+   * @param over the state of the running workloads
+   * @param stop the stop signal that arrived during the handover and that the successor must
+   *     handle, or null
    */
   record Left(HostHandoverState over, String stop) {}
 
-  /** Leaves it. */
   static void leave(AtomicFile file, Left left) {
     Will will = new Will(ProcessHandle.current().pid(), startTicks(), left);
     file.writeText(new String(Json.bytes(will), StandardCharsets.UTF_8));
   }
 
-  /** Takes what the daemon before this one has left in this very process; never twice. */
+  /** Reads and deletes the handover file. Returns its state only if this same process wrote it. */
   static Optional<Left> take(AtomicFile file) {
     Optional<String> text = file.readText();
     if (text.isEmpty()) {
@@ -74,11 +76,10 @@ final class DaemonHandover {
   }
 
   /**
-   * The program that is to take this one's place, and its arguments. The launcher's name may lead
-   * to another version by then. A backup that this one has brought back is not brought back once
-   * more: it would undo all since.
+   * Returns the successor's command line. The launcher may by now point to another version. Drops
+   * {@code --restore-from}, because restoring the backup again would undo all later changes.
    *
-   * @param host by which others are to reach the next one, or null for the same
+   * @param host the successor's advertised address, or null to keep the current one
    */
   static List<String> command(List<String> arguments, String host) {
     List<String> command = new ArrayList<>();
@@ -92,7 +93,7 @@ final class DaemonHandover {
       }
     }
     if (host != null) {
-      command.addAll(List.of("--host", host)); // what is said last counts
+      command.addAll(List.of("--host", host)); // The last occurrence wins.
     }
     return command;
   }
@@ -107,7 +108,7 @@ final class DaemonHandover {
     return self();
   }
 
-  /** Whether the next daemon, if it began now, would be of the same version as this one. */
+  /** True if a successor started now would run the same version as this daemon. */
   static boolean isOfThisVersion() {
     String launcher = System.getProperty("mosey.launcher");
     String home = System.getProperty("mosey.home");
@@ -122,7 +123,10 @@ final class DaemonHandover {
     }
   }
 
-  /** When each file of the class path was last changed, by the kernel: builds set other times. */
+  /**
+   * Returns the ctime of each file on the class path. The mtime is unreliable, because builds set
+   * it.
+   */
   private static List<Object> built() {
     List<Object> times = new ArrayList<>();
     for (String file : System.getProperty("java.class.path").split(File.pathSeparator)) {
@@ -135,7 +139,9 @@ final class DaemonHandover {
     return times;
   }
 
-  /** This very program as it was started: where it was not by a launcher. */
+  /**
+   * Returns this process's own command line, for a daemon that was started without the launcher.
+   */
   private static List<String> self() {
     try {
       String line = Files.readString(Path.of("/proc/self/cmdline"));
@@ -149,9 +155,9 @@ final class DaemonHandover {
   }
 
   /**
-   * Lets the other program begin; does not return.
+   * Replaces this process's program with the successor. Does not return.
    *
-   * @param over what it is left, or null
+   * @param over the state to hand over, or null
    */
   static void begin(List<String> command, HostHandoverState over) {
     ProcessExec.by(command, over == null ? null : over.keeper());

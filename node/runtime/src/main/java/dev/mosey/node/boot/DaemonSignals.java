@@ -5,17 +5,17 @@ import java.lang.reflect.Proxy;
 import java.util.function.Consumer;
 
 /**
- * Takes the signals that end a daemon. {@code sun.misc.Signal} is the JDK's only way to tell SIGINT
- * from SIGTERM, and to end with a status of one's own; it is reached by reflection since compilers
- * warn of it. Where it is missing, a shutdown hook sees both alike.
+ * Handles the daemon's termination signals. {@code sun.misc.Signal} is the JDK's only way to
+ * distinguish SIGINT from SIGTERM and to choose the exit status; it is called by reflection to
+ * avoid compiler warnings. If it is unavailable, a shutdown hook treats both signals as SIGTERM.
  */
 final class DaemonSignals {
   private DaemonSignals() {}
 
   /**
-   * From now on these signals go to the listener and not to the JVM.
+   * Replaces the JVM's default handling of SIGTERM and SIGINT with the listener.
    *
-   * @param listener told {@code TERM} or {@code INT}, by a thread of the JVM's
+   * @param listener called with {@code TERM} or {@code INT} on a JVM thread
    */
   static void listen(Consumer<String> listener) {
     try {

@@ -16,14 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A post that sends some messages twice, and some later than those that follow them. For proofs:
- * the protocol must bear both.
+ * A transport that duplicates and reorders messages, for fault-injection tests. The protocol must
+ * tolerate both.
  *
- * @param office carries them
- * @param share of those that are doubled, and of those that are late, 0 to 1
- * @param latestMillis how late at most
- * @param random decides which; a generator for the calling thread
- * @param later runs something after so many milliseconds
+ * @param office the underlying transport
+ * @param share the probability, from 0 to 1, that a message is duplicated, and independently that
+ *     it is delayed
+ * @param latestMillis the maximum delay
+ * @param random supplies a generator for the calling thread
+ * @param later returns an executor that delays tasks by the given number of milliseconds
  */
 record FaultInjectingTransport(
     Transport office,
@@ -34,7 +35,10 @@ record FaultInjectingTransport(
     implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-  /** The office itself, unless disorder is asked for; whatever is unsafe is said. */
+  /**
+   * Wraps the transport if the settings enable message faults. Logs a warning if any unsafe setting
+   * is on.
+   */
   static Transport over(Transport office, UnsafeSettings unsafe) {
     if (unsafe.isOn()) {
       LOG.warn("event=unsafe settings=\"{}\": safety guarantees are disabled for testing", unsafe);

@@ -8,10 +8,10 @@ import dev.mosey.protocol.wire.Orders;
 import dev.mosey.protocol.wire.WireMessage;
 
 /**
- * The post of a home: its orders, and with them its leases, leave only while it has the right to
- * its books. A lease counts from the sending of the report that it answers, so none that leaves in
- * time is granted after the right has lapsed. What is held back is asked for again with the next
- * report.
+ * The home's transport, which drops orders, and thus lease renewals, unless the home holds the
+ * writer lease on its job records. A guest's lease counts from the send time of the report being
+ * answered, so no granted lease starts after the writer lease has expired. The host's next report
+ * triggers dropped orders again.
  */
 record FencedTransport(Transport office, BooksStore books) implements Transport {
   @Override

@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
- * Where the HTTP interface is: plain on loopback, with TLS everywhere else. A node that others
- * reach has both, so that what is typed on its machine waits for no handshake, and what goes
- * through {@code mosrun} is not encrypted on the way to the next process.
+ * Binds the HTTP API: plain HTTP on loopback, and TLS on any other address. A node with an external
+ * address listens on both, so that local commands skip the TLS handshake and local {@code mosrun}
+ * streams are not encrypted.
  */
 final class HttpPort {
   private static final String LOOPBACK = "127.0.0.1";
@@ -21,17 +21,17 @@ final class HttpPort {
   private HttpPort() {}
 
   /**
-   * Its addresses.
+   * The URLs of the HTTP API.
    *
-   * @param url for everybody
-   * @param here for tools on this machine; may be the same
+   * @param url the advertised URL
+   * @param here the URL for tools on this machine, which may be the same
    */
   record Urls(String url, String here) {}
 
   /**
-   * Binds the port; returns its address.
+   * Binds the listeners and returns their URLs.
    *
-   * @throws DaemonException when it can't be had
+   * @throws DaemonException if a port cannot be bound
    */
   static Urls open(Gateway gateway, NetworkSettings network, ClusterKey key) {
     String address = network.host();
@@ -62,7 +62,7 @@ final class HttpPort {
     return gateway.bind(host, port, tls).toCompletableFuture().join().localAddress().getPort();
   }
 
-  /** The names and addresses under which the interface may be asked. */
+  /** Returns the host names and addresses that clients may use to reach the API. */
   static Set<String> hostNames(NetworkSettings network) {
     Set<String> names = new TreeSet<>(Set.of("127.0.0.1", "localhost", "::1"));
     names.add(network.host());

@@ -19,9 +19,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What the daemon logs, and how. It goes to stderr, so that stdout has its one ready line. The
- * variable {@code MOSD_LOG_LEVEL} is WARN, INFO or DEBUG. Logback finds this class by itself; a
- * file that says the same would have every start load an XML parser.
+ * Configures the daemon's logging. Logs go to stderr, so that stdout has only the ready line.
+ * {@code MOSD_LOG_LEVEL} selects WARN, INFO or DEBUG. Logback discovers this class as a service; an
+ * equivalent configuration file would load an XML parser on every start.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class Logging extends ContextAwareBase implements Configurator {
@@ -30,10 +30,11 @@ public final class Logging extends ContextAwareBase implements Configurator {
   private static final Map<String, Level> LEVELS =
       Map.of(
           "org.apache.pekko", Level.WARN,
-          // A node that is away is not worth a line for every try.
+          // Do not log every attempt to connect to an unreachable node.
           "org.apache.pekko.stream.Materializer", Level.ERROR,
           "org.apache.pekko.remote", Level.ERROR,
-          // The store says once that its database is away, and once that it is back.
+          // The store itself logs once when the database becomes unreachable and once when it
+          // recovers.
           "com.zaxxer.hikari", Level.ERROR);
 
   @Override
@@ -59,7 +60,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  /** {@code 2030-01-31T08:00:00.000Z INFO Node event=books-opening}. */
+  /** Formats events as {@code 2030-01-31T08:00:00.000Z INFO Node event=books-opening}. */
   static final class Lines extends LayoutBase<ILoggingEvent> {
     private static final DateTimeFormatter TIME =
         DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)

@@ -27,17 +27,17 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * The daemon's entry: {@code mosd}. It ends with 0 after a stop in order, 1 when refused, 2 on
- * wrong usage; whatever goes wrong is one line {@code mosd: ...}, and where it helps one {@code
- * hint: ...}, on stderr.
+ * Entry point of {@code mosd}. Exits with 0 after a clean shutdown, 1 on a failure and 2 on a usage
+ * error. Each error is printed to stderr as one {@code mosd: ...} line, optionally followed by a
+ * {@code hint: ...} line.
  */
 public final class MosdMain {
-  /** Of a terminal, for help. */
+  /** The terminal width, in columns, for help text. */
   static final int WIDTH = 80;
 
   private MosdMain() {}
 
-  /** Runs the daemon until it is stopped, and ends the JVM. */
+  /** Runs the daemon until it is stopped, then halts the JVM or executes the successor. */
   public static void main(String[] args) {
     List<Daemon> last = new ArrayList<>(1);
     int exit = run(args, System.getenv(), System.out, System.err, last::add);
@@ -54,7 +54,7 @@ public final class MosdMain {
         exit = DaemonException.REFUSED;
       }
     }
-    // Not exit: hooks of libraries have nothing left to do, and could only hang.
+    // Halt rather than exit: the libraries' shutdown hooks have nothing left to do and could hang.
     Runtime.getRuntime().halt(exit);
   }
 
@@ -106,7 +106,10 @@ public final class MosdMain {
     }
   }
 
-  /** Reads what the next daemon will, as that one will, if it is of this version. */
+  /**
+   * Loads the settings as a restarted daemon would and returns their problems. Empty if that daemon
+   * would be another version.
+   */
   private static Optional<ConfigProblems> foresee(
       MosdOptions options, Map<String, String> environment, String host) {
     if (!DaemonHandover.isOfThisVersion()) {
@@ -151,7 +154,10 @@ public final class MosdMain {
     return settings;
   }
 
-  /** Jobs that only some nodes can run ask for these by their label. */
+  /**
+   * Adds the detected GPUs and live migration support to a host's resources and labels, so that
+   * jobs can request them.
+   */
   private static NodeSettings withAbilities(NodeSettings settings) {
     if (!settings.roles().contains(NodeSettings.HOST)) {
       return settings;
@@ -167,7 +173,7 @@ public final class MosdMain {
     return settings.on(machine);
   }
 
-  /** Reads everything that can be set, each value by who uses it. */
+  /** Loads and validates all settings, including the sections that other components parse. */
   static NodeSettings load(
       Map<String, Object> flags,
       Path file,

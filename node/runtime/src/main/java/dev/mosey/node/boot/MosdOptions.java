@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What can be typed after {@code mosd}. */
+/** The command-line options of {@code mosd}. */
 public final class MosdOptions {
   private static final Option KEY_DIR =
       Option.value(
@@ -23,7 +23,7 @@ public final class MosdOptions {
       Option.value("--resource", "NAME=N", "Offer a named resource, e.g. gpu=2. Can be repeated.")
           .many();
 
-  /** Each is also a key of the settings. */
+  /** The options that are also configuration keys. */
   private static final List<Option> SETTINGS =
       List.of(
           Option.value(
@@ -98,7 +98,10 @@ public final class MosdOptions {
     this.typed = typed;
   }
 
-  /** The model, from which help, manual page and completions come too. */
+  /**
+   * Returns the command definition, from which help, the manual page and completions are also
+   * generated.
+   */
   public static Command<?> command() {
     return Command.named("mosd", "Run one node of a Mosey cluster")
         .details(
@@ -119,7 +122,7 @@ public final class MosdOptions {
             "mosd --host 10.0.0.6 --seed 10.0.0.5:17355 --slots 8 --resource gpu=2");
   }
 
-  /** The settings given, by key below {@code mosd}. */
+  /** Returns the settings given on the command line, keyed by their path below {@code mosd}. */
   Map<String, Object> flags() {
     Map<String, Object> flags = new TreeMap<>();
     for (Option option : SETTINGS) {
@@ -136,7 +139,7 @@ public final class MosdOptions {
     return path(CONFIG);
   }
 
-  /** The directory of the cluster's key as typed, or null. */
+  /** Returns the value of {@code --key-dir}, or null. */
   String keyDirectory() {
     return typed.text(KEY_DIR);
   }
@@ -145,12 +148,12 @@ public final class MosdOptions {
     return path(RESTORE_FROM);
   }
 
-  /** The kind of store to carry the books to, or null. */
+  /** Returns the kind of store to copy the job records to, or null. */
   String convertStore() {
     return typed.text(CONVERT_STORE);
   }
 
-  /** The node that has started this one as the deputy of a home that is away, or null. */
+  /** Returns the node that started this daemon as the deputy of an unreachable home, or null. */
   String deputyBy() {
     return typed.text(DEPUTY_BY);
   }

@@ -5,7 +5,10 @@ import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WireMessage;
 
-/** The post of a host that must not be heard: not even its own home gets a report from it. */
+/**
+ * A transport that drops all messages, for a host that must not report to any home, not even the
+ * local one.
+ */
 record MutedTransport(Transport office) implements Transport {
   @Override
   public HostId self() {
@@ -14,6 +17,6 @@ record MutedTransport(Transport office) implements Transport {
 
   @Override
   public void send(NodeName to, WireMessage message) {
-    // Whoever waits for it takes it for a host that is away.
+    // Homes that expect a report treat this host as unreachable.
   }
 }

@@ -6,16 +6,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has hashes and ciphers done by native code. The daemon runs what its simple compiler makes of the
- * JDK's own: 64 MiB take half a second to hash and more than a second to encrypt, thirty times as
- * long as with this. Where there is none for this platform, the JDK's own are used.
+ * Installs a native provider for hashes and ciphers. The daemon uses only the C1 compiler, with
+ * which the JDK's provider takes half a second to hash 64 MiB and over a second to encrypt it,
+ * thirty times as long as native code. Platforms without the native library use the JDK's provider.
  */
 final class NativeCrypto {
   private static final Logger LOG = LoggerFactory.getLogger(NativeCrypto.class);
 
   private NativeCrypto() {}
 
-  /** Puts it before the JDK's own; false where it can't be loaded. */
+  /** Installs the provider with the highest priority. Returns false if it cannot be loaded. */
   static boolean install() {
     try {
       Throwable obstacle = AmazonCorrettoCryptoProvider.INSTANCE.getLoadingError();

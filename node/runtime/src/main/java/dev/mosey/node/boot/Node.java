@@ -87,8 +87,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actors that work on this node, and how they are wired: who tells whom what. Made before the
- * node joins a cluster, so that its books and ports are open when others hear of it.
+ * Creates this node's actors and connects them to each other. The daemon creates the node before
+ * joining a cluster, so that the job records and ports are open by the time peers learn of it.
  */
 final class Node {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -123,28 +123,28 @@ final class Node {
   private boolean joined;
   private volatile boolean ending;
 
-  /** What runs here leaves: nobody is let in any more, whoever needs the machine. */
+  /**
+   * True once a drain or handover has begun. Owner activity is then ignored, so that it cannot
+   * reopen the node to guests.
+   */
   private volatile boolean leaving;
 
   /**
-   * What a node is made of.
+   * The services and callbacks that a node needs.
    *
-   * @param settings of it
-   * @param key of the cluster
-   * @param store all that it keeps
-   * @param keeper runs its bodies
-   * @param office its post
-   * @param cluster its life in the cluster
-   * @param self its name and session
-   * @param broken told with one line when the node must end
-   * @param givenUp completed when the node is not wanted any more, or can't go on
-   * @param shutDown ends the daemon in order, after so long a drain; null: as long as it is set
-   * @param restart has another daemon take this one's place, at this address if not null
-   * @param foresight what that one will find wrong with its settings; see {@link Gateway.Daemon}
-   * @param adoption opens books whose disk has been moved here
-   * @param carried what the daemon before this one has handed over, or null
-   * @param deputy whether it stands in for a home that is away, under its name: nothing runs here,
-   *     and what the host of that name holds is not for this node to say
+   * @param keeper supervises the node's workloads
+   * @param self this node's name and session
+   * @param broken receives a one-line message when the node must exit
+   * @param givenUp completes when the daemon is asked to stop or has failed
+   * @param shutDown stops the daemon cleanly, with the given drain timeout or, if null, the
+   *     configured one
+   * @param restart restarts the daemon in place, with a new advertised address unless null
+   * @param foresight predicts the configuration problems of a restarted daemon; see {@link
+   *     Gateway.Daemon}
+   * @param adoption opens the job records on a lost node's disk that was moved to this machine
+   * @param carried the state handed over by the previous daemon, or null
+   * @param deputy true if this node stands in for an unreachable home under that home's name. A
+   *     deputy runs no tasks and must not report on behalf of the host of that name
    */
   record Parts(
       NodeSettings settings,
@@ -220,14 +220,18 @@ final class Node {
     this.gate =
         new PlacementGate(store.directory(), () -> home.tell(new Home.Observe(this::queueChanged)));
     this.books = awaitOpen();
-    // Its own books are the right ones, also where a database was begun anew.
+    // The local host always accepts this node's current job records, even if the database was
+    // recreated.
     host.tell(new ProcessHost.Succeed(books, system.ignoreRef()));
     this.http = HttpPort.open(gateway, parts.settings().network(), parts.key());
     this.login = login();
     gateway.opened(http.url(), books);
   }
 
-  /** Where people on this machine are known; a deputy leaves that to the machine's own node. */
+  /**
+   * Opens the login socket that identifies local users in a multi-user cluster. A deputy leaves
+   * this to the machine's regular node.
+   */
   private Optional<LocalLogin> login() {
     MultiUserSettings users = parts.settings().users();
     if (!users.shared() || parts.deputy()) {
@@ -252,10 +256,10 @@ final class Node {
   }
 
   /**
-   * Starts the actors; returns when the books and the HTTP port are open.
+   * Starts the actors and returns once the job records and the HTTP port are open.
    *
-   * @throws DaemonException with a line for the user
-   * @throws CancellationException when it was given up before that
+   * @throws DaemonException with a user-facing message
+   * @throws CancellationException if a stop was requested before the job records were open
    */
   static Node start(Parts parts) {
     return new Node(parts);
@@ -265,7 +269,7 @@ final class Node {
     return system.systemActorOf(behavior, name, Props.empty());
   }
 
-  /** The actors without which a node is none: it does not go on as if it were one. */
+  /** Returns the actors whose failure shuts the node down, by their user-facing names. */
   private Map<String, ActorRef<?>> vital() {
     return Map.of("host", host, "home", home, "scheduler", scheduler, "load monitor", loads);
   }
@@ -386,8 +390,8 @@ final class Node {
   }
 
   /**
-   * Who hears of what: guests and queue to scheduler and load monitor, letters to whom they are
-   * for.
+   * Subscribes the actors to each other's updates, and routes incoming messages to their
+   * recipients.
    */
   private void wire() {
     Behavior<ProcessHost.Guests> fanOut =
@@ -399,7 +403,7 @@ final class Node {
             });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
     home.tell(new Home.Follow(events::told));
-    // A deputy has the home's name, but not its disks.
+    // A deputy has the home's name but not its disks, so it cannot export files.
     if (!parts.deputy()) {
       home.tell(new Home.WatchPlacements(files.exports()));
       blobServer.serveFiles(files.exports()::serve);
@@ -440,24 +444,27 @@ final class Node {
     return open.join();
   }
 
-  /** Where tools on this machine ask it. */
+  /** Returns the API URL for tools on this machine. */
   String httpHere() {
     return http.here();
   }
 
-  /** What the node says of itself to others. */
+  /** Returns the identity and endpoints that this node advertises to its peers. */
   ClusterLifecycle.Presence presence() {
     return new ClusterLifecycle.Presence(books, http.url(), blobServer::serve, this::streamsAlone);
   }
 
-  /** For nodes of the first release. */
+  /**
+   * Opens the dedicated stream port that nodes of the first release need, and returns its
+   * HOST:PORT.
+   */
   private String streamsAlone() {
     NetworkSettings network = parts.settings().network();
     InetSocketAddress any = new InetSocketAddress(network.bindHost(), 0);
     return new NodeAddress(network.host(), blobServer.listen(any).getPort()).toString();
   }
 
-  /** Tells everyone here who belongs to the cluster. */
+  /** Forwards a membership change to the local actors. */
   void membership(MembershipView view) {
     if (view.member() && !joined) {
       joined = true;
@@ -486,10 +493,10 @@ final class Node {
   }
 
   /**
-   * Moves, checkpoints and ends what runs here.
+   * Migrates the local tasks away, then checkpoints and terminates those that remain.
    *
-   * @param bound what is left then is stopped
-   * @param impatient whether to stop it at once
+   * @param bound the time allowed for migrations
+   * @param impatient returns true to stop waiting immediately
    */
   void drain(Duration bound, BooleanSupplier impatient) {
     leaving = true;
@@ -519,9 +526,9 @@ final class Node {
   }
 
   /**
-   * Hands what runs here to the daemon that takes this one's place.
+   * Hands the running tasks over to the successor daemon.
    *
-   * @return what it is to have; null when it can't be handed over
+   * @return the state for the successor, or null if the handover is not possible
    */
   HostHandoverState handOver(Duration ready, Duration patience) {
     leaving = true;
@@ -545,7 +552,7 @@ final class Node {
     return null;
   }
 
-  /** Closes the books in order and ends the actors. */
+  /** Closes the job records cleanly and stops the actors. */
   void end() {
     ending = true;
     login.ifPresent(LocalLogin::close);

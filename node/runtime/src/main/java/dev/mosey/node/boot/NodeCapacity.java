@@ -7,14 +7,17 @@ import dev.mosey.protocol.job.Resources;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a node offers to guests. */
+/** Computes the capacity that a node offers to tasks. */
 final class NodeCapacity {
-  /** Where the machine does not say: enough that nothing is refused for it. */
+  /** Assumed when the machine does not report its memory; large enough that no task is rejected. */
   private static final double UNKNOWN_MEMORY_MB = 1 << 30;
 
   private NodeCapacity() {}
 
-  /** What the node takes: one core for each slot, its memory, and what the settings name. */
+  /**
+   * Returns the configured resources, with defaults of one core per slot and all of the machine's
+   * memory.
+   */
   static Capacity by(NodeSettings settings) {
     boolean hosts = settings.roles().contains(NodeSettings.HOST);
     int slots =

@@ -16,15 +16,15 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Finds out what this node can do. */
+/** Detects the features that this node supports. */
 final class NodeFeatures {
   private NodeFeatures() {}
 
   /**
-   * What does not change while it runs.
+   * Returns the node's features, which stay constant while the daemon runs.
    *
-   * @param groups where bodies run that ask for memory
-   * @param searched directories of programs, as {@code PATH} has them; null = none
+   * @param groups the cgroups for workloads that request memory
+   * @param searched the executable search path in {@code PATH} format, or null
    */
   static OfNode of(
       NodeSettings settings,
@@ -57,7 +57,7 @@ final class NodeFeatures {
         hosts ? groups.why() : null);
   }
 
-  /** Of which version the control groups are; null where there are none. */
+  /** Returns "v1" or "v2", or null if cgroups are not mounted. */
   static String cgroup(Path root) {
     if (Files.exists(root.resolve("cgroup.controllers"))) {
       return "v2";
@@ -65,7 +65,7 @@ final class NodeFeatures {
     return Files.isDirectory(root.resolve("memory")) ? "v1" : null;
   }
 
-  /** Where these programs are, of those that are anywhere. */
+  /** Returns the path of each named executable that is on the search path. */
   static SortedMap<String, String> engines(List<String> names, String searched) {
     SortedMap<String, String> found = new TreeMap<>();
     for (String name : names) {

@@ -11,9 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** For whom a node works, by its settings, and whether it can do that here. */
+/**
+ * Selects single-user or multi-user operation from the settings, and checks the prerequisites of
+ * the latter.
+ */
 final class NodeUsers {
-  /** A file server may need so long to come back. */
+  /** Long enough for an unresponsive file server to recover. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final int PASS = 0001;
@@ -21,10 +24,10 @@ final class NodeUsers {
   private NodeUsers() {}
 
   /**
-   * The users.
+   * Returns the {@code Users} implementation for these settings.
    *
-   * @param data this node's data directory, or null for a node that runs nothing
-   * @throws DaemonException with a line and a hint, where programs could not run as their users
+   * @param data this node's data directory, or null if the node runs no tasks
+   * @throws DaemonException if tasks could not run as their submitters
    */
   static Users of(MultiUserSettings settings, Supervision keeper, Path data) {
     if (!settings.shared()) {
@@ -62,7 +65,8 @@ final class NodeUsers {
   private static void check(Path folder) throws IOException {
     Path there = folder;
     while (Files.notExists(there)) {
-      there = there.getParent(); // what is missing is made as it has to be
+      // Missing directories are created later with the right permissions.
+      there = there.getParent();
     }
     for (Path each = there.toRealPath(); each != null; each = each.getParent()) {
       if (isClosed(each)) {

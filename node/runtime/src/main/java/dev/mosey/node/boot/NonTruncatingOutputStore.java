@@ -6,10 +6,11 @@ import java.util.Collection;
 import java.util.Set;
 
 /**
- * Keeps what an incarnation wrote though another begins before it. For proofs: what comes of it
- * must be seen.
+ * A deliberately broken output store that keeps an attempt's output when the next attempt resumes
+ * from an earlier offset. Fault-injection tests use it to verify that the resulting corruption is
+ * detected.
  *
- * @param store has the output
+ * @param store the underlying store
  */
 record NonTruncatingOutputStore(OutputStore store) implements OutputStore {
   @Override

@@ -5,10 +5,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds back what waits in the books while they may be a copy whose original runs: both would start
- * the same. A data directory that is where it was opens the gate at once, so that a node which is
- * alone with its work goes on with it. One that is elsewhere waits until its node is a member: a
- * copy is not let in beside its original, and a node that is a cluster by itself founds it at once.
+ * Delays the placement of pending tasks while the job records may be a copy of a running node's,
+ * because both nodes would start the same tasks.
+ *
+ * <p>If the data directory has not moved, the gate opens immediately, so that an isolated node
+ * keeps working. Otherwise it opens when the node becomes a member: a cluster does not admit a copy
+ * beside its original, and a single-node cluster forms without delay.
  */
 final class PlacementGate {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementGate.class);
@@ -18,9 +20,9 @@ final class PlacementGate {
   private boolean open;
 
   /**
-   * Opens at once if it may.
+   * Creates the gate, and opens it if the data directory has not moved.
    *
-   * @param placing begins to place what waits; called once
+   * @param placing starts placing pending tasks; called once
    */
   PlacementGate(DataDirectory directory, Runnable placing) {
     this.directory = directory;
@@ -35,10 +37,11 @@ final class PlacementGate {
     }
   }
 
-  /** Tells whether the node is a member now; once is enough. */
+  /** Opens the gate permanently the first time that the node is a member. */
   void membership(boolean member) {
     if (member && !open) {
-      // First: whoever has begun to place must not be taken for a copy at its next start.
+      // Record the new location first, so that a node that has placed tasks is not mistaken for a
+      // copy at its next start.
       directory.settle();
       open();
     }

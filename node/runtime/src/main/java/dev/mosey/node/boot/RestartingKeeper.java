@@ -15,13 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A keeper with a successor. A keeper ends with all its bodies when the daemon was silent too long
- * (stopped, or starved) or when somebody killed it; the daemon lives on and needs another one.
+ * Starts a new keeper whenever the current one exits. A keeper exits, with all its workloads, when
+ * it is killed or when the daemon misses heartbeats for too long, for example while stopped or
+ * starved of CPU.
  */
 final class RestartingKeeper implements Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(RestartingKeeper.class);
 
-  /** So long a start may take before what the last daemon left counts as left alone. */
+  /**
+   * How long heartbeats are sent during startup. After that, the keeper treats inherited workloads
+   * as abandoned.
+   */
   private static final Duration START_MOST = Duration.ofMinutes(5);
 
   private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
@@ -33,16 +37,16 @@ final class RestartingKeeper implements Keeper {
   private volatile Keeper present;
   private volatile boolean closed;
 
-  /** Whether the one that runs the bodies has begun to say that it lives. */
+  /** True once the host actor has begun to send heartbeats. */
   private volatile boolean watched;
 
   /**
-   * Starts the first keeper.
+   * Adopts or starts the first keeper.
    *
-   * @param first brings the first, where an earlier program has left one; null where none has
-   * @param starter starts one; its argument is to be told when that keeper has ended
-   * @param givenUp told, in one line, when no other could be started
-   * @param groups where bodies run that ask for memory or cores
+   * @param first adopts the previous daemon's keeper; null if there is none
+   * @param starter starts a keeper, given the callback to invoke when that keeper exits
+   * @param givenUp receives a one-line message if the keeper cannot be restarted
+   * @param groups the cgroups for workloads that request memory or cores
    */
   RestartingKeeper(
       Function<Consumer<String>, Keeper> first,
@@ -57,7 +61,10 @@ final class RestartingKeeper implements Keeper {
     Thread.ofPlatform().daemon().name("keeper-start").start(this::beatWhileStarting);
   }
 
-  /** On a busy machine a start takes longer than a keeper bears silence. */
+  /**
+   * Sends heartbeats until the host actor does, because startup on a busy machine can exceed the
+   * keeper's timeout.
+   */
   private void beatWhileStarting() {
     long begun = System.nanoTime();
     while (!watched && !closed && System.nanoTime() - begun < START_MOST.toNanos()) {
@@ -66,7 +73,7 @@ final class RestartingKeeper implements Keeper {
     }
   }
 
-  /** Whether the first was left by an earlier program. */
+  /** True if the first keeper was adopted from the previous daemon. */
   boolean wasAdopted() {
     return adopted;
   }

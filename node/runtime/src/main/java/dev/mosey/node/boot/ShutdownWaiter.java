@@ -10,19 +10,19 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits for the parts of a node that end, but not for ever. */
+/** Waits, with a timeout, for a step of the node's shutdown. */
 final class ShutdownWaiter {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final long LOOK_MILLIS = 100;
 
   private ShutdownWaiter() {}
 
-  /** Waits until it is done, has failed, or the bound is reached; the latter two are logged. */
+  /** Waits until the stage completes, fails or times out. Logs a failure or timeout. */
   static void waitFor(String what, CompletionStage<?> stage, Duration bound) {
     waitFor(what, stage, bound, () -> false);
   }
 
-  /** The same; it ends early when somebody is impatient. */
+  /** Waits for the stage, but gives up early when {@code impatient} returns true. */
   static void waitFor(
       String what, CompletionStage<?> stage, Duration bound, BooleanSupplier impatient) {
     CompletableFuture<?> awaited = stage.toCompletableFuture();

@@ -35,14 +35,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes over homes that are away: for each, a daemon of its own beside this one, the deputy, which
- * bears the home's name, opens its books in the shared store, and runs nothing itself. To all
- * others the home is there again, at another address.
+ * Takes over unreachable homes by starting a deputy for each: a separate daemon that uses the
+ * home's name, opens its job records in the shared store and runs no tasks. To other nodes, the
+ * home appears to be back at a new address.
  *
- * <p>Which node starts it is drawn by the names (rendezvous hashing), so that all nodes come to the
- * same one without talking; the next in order waits a little longer, in case the first does not.
- * Who is wrong about it is refused by the database. A deputy ends when the home's own node asks for
- * the books.
+ * <p>Rendezvous hashing of the node names selects the node that starts the deputy, so no
+ * coordination is needed. Each later node in that order waits a little longer and acts as a
+ * fallback. The database rejects a second takeover. A deputy exits when the original node reclaims
+ * its job records.
  */
 final class StandbyHomes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyHomes.class);
@@ -54,11 +54,11 @@ final class StandbyHomes implements AutoCloseable {
   private static final long LOOK_AGAIN_NANOS = 50_000_000L;
 
   /**
-   * A process that was started.
+   * A daemon process that this node started.
    *
-   * @param startedNanos when
-   * @param log what it writes
-   * @param logBegin where that begins, in characters
+   * @param startedNanos the start time, from {@code System.nanoTime}
+   * @param log the file that receives its stderr
+   * @param logBegin the character offset at which this process's part of the log starts
    */
   private record Deputy(Process process, long startedNanos, Path log, int logBegin) {}
 
@@ -78,11 +78,11 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   /**
-   * Of a deputy: it takes over nothing itself.
+   * Creates the instance for a node that is itself a deputy. It takes over no homes, and only polls
+   * whether the job records are being reclaimed.
    *
-   * @param settings of it
-   * @param wantedBy who asks for the books, or empty
-   * @param giveBack told once who does
+   * @param wantedBy returns the node that is reclaiming the job records, or an empty string
+   * @param giveBack called once with that node
    */
   static StandbyHomes none(
       NodeSettings settings,
@@ -102,10 +102,10 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   /**
-   * Looks from now on whether homes are away, if the settings want that.
+   * Starts polling for homes to take over, if the settings enable takeover.
    *
-   * @param ownAddress of this node, for deputies to join
-   * @param cluster as this node sees it
+   * @param ownAddress supplies this node's address, which deputies use as their seed
+   * @param cluster supplies this node's view of the membership
    */
   static StandbyHomes start(
       NodeSettings settings,
@@ -145,7 +145,7 @@ final class StandbyHomes implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
-  /** The homes that it is this node's turn to take over. */
+  /** Returns the homes that this node should take over now. */
   private static List<NodeName> due(SharedStore shared, Duration after, MembershipView view) {
     List<NodeName> due = new ArrayList<>();
     if (!view.member()) {
@@ -154,7 +154,7 @@ final class StandbyHomes implements AutoCloseable {
     Set<NodeName> answering = new TreeSet<>(view.members());
     answering.removeAll(view.unreachable());
     for (NodeName home : shared.orphans(after)) {
-      // A member of that name is there, or not given up yet: two of one name can't be in a cluster.
+      // Names are unique in a cluster, so wait until the member of that name has been removed.
       if (view.members().contains(home)) {
         continue;
       }
@@ -167,7 +167,10 @@ final class StandbyHomes implements AutoCloseable {
     return due;
   }
 
-  /** The nodes in the order in which they take over that home: the same wherever it is asked. */
+  /**
+   * Returns the nodes in the order in which they take over the home. Every node computes the same
+   * order.
+   */
   static List<NodeName> order(NodeName home, Set<NodeName> nodes) {
     return nodes.stream()
         .sorted(
@@ -205,11 +208,11 @@ final class StandbyHomes implements AutoCloseable {
   }
 
   /**
-   * Opens the books of a lost node's disk, which has been moved to this machine: by a daemon of its
-   * name, which ends with this one.
+   * Opens the job records on a lost node's disk that was moved to this machine. Starts a daemon
+   * under the lost node's name, which stops when this daemon does.
    *
-   * @return its name, once it is up
-   * @throws StoreException REFUSED in one line when it can't be
+   * @return the lost node's name, once its daemon is up
+   * @throws StoreException of kind REFUSED if the disk cannot be adopted
    */
   NodeName adopt(Path disk) {
     NodeName home = DataDirectory.nameOf(disk);
@@ -278,7 +281,7 @@ final class StandbyHomes implements AutoCloseable {
     return settings.data().resolve("deputies");
   }
 
-  /** Starts a daemon that keeps a home and runs nothing. */
+  /** Starts a daemon that has only the home role. */
   private Deputy begin(NodeName home, Path data, List<String> more) throws IOException {
     if (ownAddress.get() == null) {
       throw new IOException("this node is still starting");
@@ -303,7 +306,10 @@ final class StandbyHomes implements AutoCloseable {
     return deputy;
   }
 
-  /** The program that this is: by its launcher, or as the JVM was started. */
+  /**
+   * Returns the command that starts another daemon: the launcher if there is one, otherwise this
+   * JVM with its options.
+   */
   private static List<String> command() throws IOException {
     String launcher = System.getProperty("mosey.launcher");
     if (launcher != null && Files.isExecutable(Path.of(launcher))) {
@@ -317,7 +323,7 @@ final class StandbyHomes implements AutoCloseable {
     return command;
   }
 
-  /** Ends those that run, in order, so that another node takes over at once. */
+  /** Shuts the deputies down cleanly, so that another node can take over immediately. */
   synchronized void stop() {
     timer.shutdownNow();
     started.values().forEach(deputy -> deputy.process.destroy());
@@ -333,7 +339,7 @@ final class StandbyHomes implements AutoCloseable {
     }
   }
 
-  /** Looks no more; deputies go on. */
+  /** Stops polling, but leaves the deputies running. */
   @Override
   public void close() {
     timer.shutdownNow();

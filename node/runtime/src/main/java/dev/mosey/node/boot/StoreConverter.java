@@ -7,14 +7,17 @@ import dev.mosey.node.store.StoreException;
 import java.io.PrintStream;
 import java.security.SecureRandom;
 
-/** {@code mosd --convert-store KIND}: carries the books of a stopped node to the other store. */
+/**
+ * Implements {@code mosd --convert-store KIND}, which copies a stopped node's job records to the
+ * other storage engine.
+ */
 final class StoreConverter {
   private StoreConverter() {}
 
   /**
-   * Does it and says what was carried; the exit status.
+   * Copies the records, prints their counts and returns the exit status.
    *
-   * @throws DaemonException with a line for the user
+   * @throws DaemonException with a user-facing message
    */
   static int run(NodeSettings settings, String kind, PrintStream out) {
     boolean toDatabase = kind.equals(SharedSettings.POSTGRESQL);

@@ -5,7 +5,7 @@ import javax.net.ssl.SSLSession;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.Option;
 
-/** Mutual TLS with the cluster's key under Pekko's remoting. */
+/** Secures Pekko remoting with mutual TLS, using the cluster key. */
 final class ArteryTls implements SSLEngineProvider {
   private final ClusterKey key;
 

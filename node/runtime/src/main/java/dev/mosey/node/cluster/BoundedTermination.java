@@ -13,15 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bound to the end of an actor system. Pekko 1.7 waits for the streams of its remoting for as
- * long as they take, and one that stalls (seen after this process was stopped for a while and
- * removed meanwhile) keeps the port between nodes for ever; Pekko 2 has a bound of its own, after
- * issue 3247.
+ * Limits the time that an actor system takes to terminate. Pekko 1.7 waits indefinitely for its
+ * remoting streams, so a stalled stream holds the cluster port forever. This can happen when the
+ * node is removed while its process is stopped. Pekko 2 has its own timeout.
  */
 final class BoundedTermination {
   private static final Logger LOG = LoggerFactory.getLogger(BoundedTermination.class);
 
-  /** Where Pekko keeps the supervisors of all running streams. */
+  /** The actor path of the supervisors of all running streams. */
   private static final String STREAMS = "/system/Materializers/*";
 
   private static final String PHASE_TIMEOUT =
@@ -30,11 +29,11 @@ final class BoundedTermination {
   private BoundedTermination() {}
 
   /**
-   * Sees to it that this system ends once its shutdown has come that far: its streams are cut after
-   * half the time that Pekko gives to the last phase.
+   * Adds a shutdown task that aborts the system's streams after half of Pekko's timeout for the
+   * last shutdown phase.
    *
-   * @param system running
-   * @param hopeless run, by a thread of the common pool, when it has not ended after twice the time
+   * @param hopeless runs on the common pool if the system has not terminated after twice that
+   *     timeout
    */
   static void bound(ActorSystem<?> system, Runnable hopeless) {
     Duration given = system.settings().config().getDuration(PHASE_TIMEOUT);
@@ -49,7 +48,7 @@ final class BoundedTermination {
             });
   }
 
-  /** Ends every stream of this system at once, whatever it waits for. */
+  /** Aborts all of the system's streams immediately. */
   static void cutStreams(ActorSystem<?> system) {
     LOG.warn("event=streams-cut: the network streams of {} did not close in time", system.name());
     system.classicSystem().actorSelection(STREAMS).tell(PoisonPill.getInstance(), null);

@@ -37,10 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster's key at work: mutual TLS in which both sides show the one certificate of the
- * cluster, so that to have the key is to belong to it. There is no authority and no host name to
- * check: a certificate is right when it is this very one; or, while the key is being changed, the
- * other one of its {@link KeyRing}. Safe for use by several threads.
+ * Provides mutual TLS and API tokens based on the cluster key. All nodes present the same
+ * certificate, so holding the key proves membership. There is no certificate authority and no host
+ * name verification: a peer must present exactly this certificate or, during key rotation, another
+ * one in the {@link KeyRing}. Thread-safe.
  */
 public final class ClusterKey {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterKey.class);
@@ -53,8 +53,8 @@ public final class ClusterKey {
   private volatile Consumer<String> strangers = address -> {};
 
   /**
-   * What this node goes by now. The context belongs to it: a session that was begun with a key
-   * which is accepted no more can't be resumed with another context.
+   * The current keys and their TLS context. Replacing both together prevents a session that was
+   * established with a retired key from being resumed.
    */
   private record Held(KeyRing<KeyMaterial> ring, SSLContext context) {}
 
@@ -64,18 +64,18 @@ public final class ClusterKey {
   }
 
   /**
-   * The key in this directory; the first node that a user starts makes it.
+   * Loads the key from the directory, generating it on first use.
    *
-   * @throws IOException with a sentence for the user
+   * @throws IOException with a user-facing message
    */
   public static ClusterKey open(KeyDirectory directory) throws IOException {
     return open(directory, () -> {});
   }
 
   /**
-   * The same.
+   * Loads the key from the directory, generating it on first use.
    *
-   * @param beforeMaking is run before a key is made, and not where there is one
+   * @param beforeMaking runs only if a key must be generated, just before that
    */
   public static ClusterKey open(KeyDirectory directory, Runnable beforeMaking) throws IOException {
     KeyMaterial shown =
@@ -87,13 +87,14 @@ public final class ClusterKey {
     return new ClusterKey(directory, new KeyRing<>(shown, new TreeSet<>(directory.accepted())));
   }
 
-  /** What HTTP requests carry. */
+  /** Returns the cluster's bearer token for HTTP requests. */
   public String token() {
     return held.ring().shown().token();
   }
 
   /**
-   * Whether this is what HTTP requests carry; takes a time that does not depend on what differs.
+   * True if the candidate is the bearer token of an accepted key. The comparison takes constant
+   * time.
    */
   public boolean isToken(String candidate) {
     byte[] bytes = candidate.getBytes(StandardCharsets.UTF_8);
@@ -104,14 +105,14 @@ public final class ClusterKey {
     return ours;
   }
 
-  /** Makes a token of somebody's own, which all nodes accept until then, or another key. */
+  /** Issues a personal token, which all nodes accept until it expires or the key is rotated. */
   public String personalToken(String user, boolean administrator, Instant until) {
     KeyMaterial key = held.ring().shown();
     return new PersonalToken(user, administrator, until.getEpochSecond(), key.certificateDigest())
         .signed(PersonalToken.signingKey(key.privateKey()));
   }
 
-  /** Who has this token of their own; empty when it is none, or has ended by now. */
+  /** Verifies and decodes a personal token. Returns empty if it is invalid or has expired. */
   public Optional<PersonalToken> personOf(String token, Instant now) {
     return held.ring().accepted().stream()
         .map(KeyMaterial::privateKey)
@@ -120,36 +121,35 @@ public final class ClusterKey {
         .findFirst();
   }
 
-  /** By which people compare keys. */
+  /** Returns the active key's fingerprint, with which users compare keys. */
   public String fingerprint() {
     return held.ring().shown().fingerprint();
   }
 
-  /** The ids of the keys that are accepted. */
   public List<String> accepted() {
     return held.ring().accepted().stream().map(KeyMaterial::id).toList();
   }
 
-  /** The accepted key with this id. */
+  /** Returns the accepted key with this id. */
   public Optional<KeyMaterial> find(String id) {
     return held.ring().accepted().stream().filter(key -> key.id().equals(id)).findFirst();
   }
 
   /**
-   * Makes a key to take the place of this one; nobody goes by it yet. Blocks.
+   * Generates the next key for a rotation, without activating it. Blocks.
    *
-   * @throws IOException with a sentence for the user
+   * @throws IOException with a user-facing message
    */
   public KeyMaterial makeNext() throws IOException {
     return make(held.ring().shown().x509().getNotBefore().toInstant());
   }
 
   /**
-   * Takes a step with a new key, in the directory first: whoever starts there or asks from there
-   * goes by it as well. Blocks.
+   * Applies one step of a key rotation. Writes the key directory first, so that daemons and tools
+   * that read it use the same keys. Blocks.
    *
-   * @throws IllegalStateException as {@link KeyRing#after} has it
-   * @throws IOException when the directory can't be written; then nothing has changed
+   * @throws IllegalStateException if {@link KeyRing#after} rejects the step
+   * @throws IOException if the directory cannot be written, in which case nothing has changed
    */
   public synchronized void take(KeyRing.Step step, KeyMaterial key) throws IOException {
     KeyRing<KeyMaterial> next = held.ring().after(step, key);
@@ -160,15 +160,15 @@ public final class ClusterKey {
     }
   }
 
-  /** Told HOST:PORT of a node that was called and has another key. Replaces who was told before. */
+  /** Sets the listener that receives the HOST:PORT of a contacted node that has a different key. */
   public void onStranger(Consumer<String> listener) {
     strangers = listener;
   }
 
   /**
-   * For connections between nodes. Servers must want the client's certificate: {@code
-   * setNeedClientAuth(true)}; clients refuse servers with another certificate by themselves. Host
-   * names are not checked. To be asked for again for each connection: the key may be changed.
+   * Returns the TLS context for connections between nodes. Call this for every connection, because
+   * the key may be rotated. Servers must call {@code setNeedClientAuth(true)}; clients reject a
+   * different certificate automatically. Host names are not verified.
    */
   public SSLContext sslContext() {
     return held.context();
@@ -188,12 +188,11 @@ public final class ClusterKey {
   }
 
   /**
-   * What a server between nodes asks of its clients: the certificate, and the cipher that is the
-   * quickest here. AES-GCM is that with the processor's own instructions, which native code uses (2
-   * to 5 GB/s seen); with what the simple compiler makes of the JDK's own, as in the daemon,
-   * ChaCha20-Poly1305 is (150 against 27 MB/s).
+   * Configures a server to require a client certificate and to prefer the fastest cipher. That is
+   * AES-GCM if a native provider uses the CPU's AES instructions (2 to 5 GB/s measured). With the
+   * JDK's provider and the daemon's C1 compiler, it is ChaCha20-Poly1305 (150 versus 27 MB/s).
    *
-   * @param usual of the engine or socket; changed
+   * @param usual the parameters of the engine or socket, which are modified in place
    */
   public static SSLParameters serving(SSLParameters usual) {
     List<String> suites = new ArrayList<>(List.of(usual.getCipherSuites()));
@@ -214,9 +213,10 @@ public final class ClusterKey {
   }
 
   /**
-   * Makes a key.
+   * Generates a key.
    *
-   * @param after it is valid from a later second on, so that it counts as the later key
+   * @param after the start of the previous key's validity. The new key starts at least a second
+   *     later, so that it sorts as newer
    */
   private static KeyMaterial make(Instant after) throws IOException {
     Instant now = Instant.now();
@@ -240,7 +240,7 @@ public final class ClusterKey {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** Trusts these certificates. */
+  /** Trusts only the certificates of the accepted keys. */
   private final class Certificates extends X509ExtendedTrustManager {
     private final List<KeyMaterial> accepted;
 
@@ -303,7 +303,7 @@ public final class ClusterKey {
     }
   }
 
-  /** Shows the one certificate, whatever is asked for. */
+  /** Always presents the cluster's certificate. */
   private static final class OneKey extends X509ExtendedKeyManager {
     private final X509Certificate certificate;
     private final PrivateKey signer;

@@ -41,15 +41,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's life in the cluster, from joining to leaving. It has an actor system of its own,
- * which ends when the others have removed this node, by mistake or not; then it starts another one
- * and joins again, and nothing else of the daemon notices more than that the others were away. Safe
- * for use by several threads.
+ * Manages this node's cluster membership, from joining to leaving. It runs a dedicated actor
+ * system, which terminates when the other nodes remove this one. It then starts a new system and
+ * rejoins; to the rest of the daemon, the peers merely appear unreachable for a while. Thread-safe.
  */
 public final class ClusterLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLifecycle.class);
 
-  /** What nodes of this version can do beside those of the first release. */
+  /** The protocol capabilities that this version adds to those of the first release. */
   public static final Set<String> CAPABILITIES = Set.of(HelloExchange.ONE_PORT);
 
   private final Parts parts;
@@ -60,15 +59,13 @@ public final class ClusterLifecycle {
   private NodePort door;
 
   /**
-   * What it needs.
+   * The services and callbacks that the lifecycle needs.
    *
-   * @param settings of the node
-   * @param key of the cluster
-   * @param office the post, whose endpoint it runs
-   * @param file the members remembered
-   * @param capabilities what this node can do, by name
-   * @param changed told of every change of the membership, by threads of this class
-   * @param refused told, in one line, when this node is not let in
+   * @param office the transport, whose endpoint runs in the cluster's actor system
+   * @param file stores the known members
+   * @param capabilities the protocol capabilities to advertise
+   * @param changed called with every membership change, on this class's threads
+   * @param refused called with the reason when this node cannot join
    */
   public record Parts(
       NodeSettings settings,
@@ -80,20 +77,21 @@ public final class ClusterLifecycle {
       Consumer<Reason> refused) {}
 
   /**
-   * What this node says of itself.
+   * The identity and endpoints that this node advertises.
    *
-   * @param books identity of its books
-   * @param httpUrl of its HTTP interface
-   * @param streams serves a connection for streams, whose mark has been read; returns at once
-   * @param streamAddress opens a port for streams alone, for nodes of the first release: HOST:PORT
+   * @param books the id of its job records
+   * @param httpUrl the URL of its HTTP API
+   * @param streams serves a stream connection whose marker byte has been read; must not block
+   * @param streamAddress opens the dedicated stream port for nodes of the first release, and
+   *     returns its HOST:PORT
    */
   public record Presence(
       BooksId books, String httpUrl, Consumer<Socket> streams, Supplier<String> streamAddress) {}
 
   /**
-   * A life that has not begun; it knows whom it has met in earlier ones.
+   * Loads the members known from earlier sessions, without joining yet.
    *
-   * @throws IllegalArgumentException when the members remembered can't be read
+   * @throws IllegalArgumentException if the member file cannot be parsed
    */
   public ClusterLifecycle(Parts parts) {
     this.parts = parts;
@@ -103,9 +101,9 @@ public final class ClusterLifecycle {
   }
 
   /**
-   * Begins: opens the port between nodes and looks for the cluster.
+   * Opens the cluster port and starts looking for the cluster.
    *
-   * @throws BindException when the port is in use
+   * @throws BindException if the port is in use
    */
   public void begin(Presence presence) throws BindException {
     if (door == null) {
@@ -128,12 +126,15 @@ public final class ClusterLifecycle {
             });
   }
 
-  /** What is known of the others at this moment. */
+  /** Returns the current membership. */
   public MembershipView view() {
     return view;
   }
 
-  /** What that node has for jobs that ask for it by name; of this one also while it is alone. */
+  /**
+   * Returns a node's named resources and labels. Works for the local node even before it has
+   * joined.
+   */
   public Resources has(NodeName name) {
     MembershipView.Node known = view.nodes().get(name);
     return name.equals(parts.settings().name())
@@ -141,7 +142,10 @@ public final class ClusterLifecycle {
         : known == null ? Resources.NONE : known.has();
   }
 
-  /** Of which kinds the machines of the other members are; null among them of who does not say. */
+  /**
+   * Returns the migration compatibility of each other member, with null for a member that
+   * advertises none.
+   */
   public List<MachineCompatibility> otherKinds() {
     List<MachineCompatibility> kinds = new ArrayList<>();
     for (MembershipView.Node node : view.nodes().values()) {
@@ -152,14 +156,14 @@ public final class ClusterLifecycle {
     return kinds;
   }
 
-  /** Where Pekko listens behind the door. */
+  /** Returns the internal port on which Pekko remoting listens behind the shared cluster port. */
   private static int remotingPort(ActorSystem<?> started) {
     RARP remoting = (RARP) RARP.get(started);
     ArteryTransport transport = (ArteryTransport) remoting.provider().transport();
     return (Integer) transport.bindAddress().address().port().get();
   }
 
-  /** Where that node serves streams. */
+  /** Returns the endpoint at which the node serves streams, or empty if unknown. */
   public Optional<StreamEndpoint> streamOf(NodeName name) {
     MembershipView.Node known = view.nodes().get(name);
     if (known == null || known.hello() == null) {
@@ -176,23 +180,26 @@ public final class ClusterLifecycle {
         new StreamEndpoint(new InetSocketAddress(address.substring(0, colon), at), shared));
   }
 
-  /** Gives the port between nodes back. */
+  /** Closes the cluster port. */
   public void close() {
     if (door != null) {
       door.close();
     }
   }
 
-  /** The actor system of the cluster, which is another one after every removal; null at first. */
+  /**
+   * Returns the cluster's actor system, which is replaced after each removal. Null before the
+   * start.
+   */
   public ActorSystem<?> system() {
     return system;
   }
 
   /**
-   * The member will not come back: it is neither asked for nor waited for any more.
+   * Forgets a member that will not return, so that it is no longer contacted or waited for.
    *
-   * @param patience until the answer must be there; else the future fails
-   * @return whether that is durable, so that no restart brings it back
+   * @param patience the time after which the future fails
+   * @return true if the change is durable
    */
   public CompletableFuture<Boolean> forget(NodeName name, Duration patience) {
     ActorSystem<Membership.Command> present = system;
@@ -204,14 +211,17 @@ public final class ClusterLifecycle {
         .toCompletableFuture();
   }
 
-  /** Leaves the cluster in order, within this bound, and ends; at once when it is no member. */
+  /**
+   * Leaves the cluster gracefully within the timeout and terminates the actor system. Does not wait
+   * if this node is not a member.
+   */
   public void leave(Duration bound) {
     leave(bound, false);
   }
 
   /**
-   * Leaves the cluster for another daemon in this one's place: it is not waited for the end of what
-   * this process leaves behind anyway.
+   * Leaves the cluster before an in-place restart. Waits only until this member is removed, because
+   * {@code exec} discards the actor system anyway.
    */
   public void leaveToASuccessor(Duration bound) {
     leave(bound, true);
@@ -258,7 +268,7 @@ public final class ClusterLifecycle {
     if (!leaving) {
       try {
         begin(presence);
-      } catch (BindException impossible) { // the door stays open
+      } catch (BindException impossible) { // Not expected: the port is already bound.
         parts.refused().accept(new Reason(Cause.OTHER, String.valueOf(impossible.getMessage())));
       }
     }

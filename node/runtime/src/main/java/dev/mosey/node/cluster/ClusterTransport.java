@@ -25,19 +25,19 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The post of one node: what it sends goes to the other node's endpoint, an actor at the same path
- * everywhere, and what arrives is handed to the {@link Recipients}. Names are found by the
- * membership, which keeps {@link #addresses} up to date; before there is one, nodes are addressed
- * by HOST:PORT.
+ * Sends and receives this node's cluster messages. Outgoing messages go to the peer's endpoint
+ * actor, which has the same path on every node; incoming messages go to the {@link Recipients}. The
+ * membership actor keeps the mapping from names to addresses up to date. Nodes that are not yet
+ * members are addressed by HOST:PORT.
  */
 public final class ClusterTransport implements Transport {
-  /** Name of the endpoint's actor below the guardian. */
+  /** The name of the endpoint actor, a child of the guardian. */
   static final String ENDPOINT = "post";
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterTransport.class);
   private static final int COMPLAINTS_MOST = 1_000;
 
-  /** Names and numbers round the bytes of a part are fewer. */
+  /** An upper bound on the envelope overhead of one fragment. */
   private static final int PART_FRAME_BYTES = 512;
 
   private final HostId self;
@@ -47,7 +47,10 @@ public final class ClusterTransport implements Transport {
   private final EnvelopeAssembler parts = new EnvelopeAssembler();
   private final Map<String, ActorRef<SerializedEnvelope>> endpoints = new ConcurrentHashMap<>();
 
-  /** Senders with a kind of message of theirs that could not be read. */
+  /**
+   * The combinations of sender and message type for which a decoding failure has been logged as a
+   * warning.
+   */
   private final Set<String> complained = ConcurrentHashMap.newKeySet();
 
   private volatile Map<NodeName, String> addresses = Map.of();
@@ -57,13 +60,13 @@ public final class ClusterTransport implements Transport {
   private volatile String ownAddress;
 
   /**
-   * What went through this office since the daemon started.
+   * Message counts since the daemon started.
    *
-   * @param sent messages handed to the network
-   * @param received messages handed to a recipient, one's own included
-   * @param lost messages to nodes that are not known now
-   * @param oversized messages too large to be sent at all
-   * @param unreadable messages that arrived and were dropped
+   * @param sent messages passed to the network
+   * @param received messages delivered to a recipient, including local messages
+   * @param lost messages dropped because the destination was unknown or the transport was not ready
+   * @param oversized messages too large to send even in fragments
+   * @param unreadable incoming messages dropped as undecodable or misaddressed
    */
   public record Counters(
       LongAdder sent,
@@ -77,27 +80,29 @@ public final class ClusterTransport implements Transport {
   }
 
   /**
-   * An office that delivers nothing yet.
+   * Creates a transport without recipients.
    *
-   * @param self this node in its present session
-   * @param bytesMost largest envelope that travels whole
+   * @param self this node's name and current session
+   * @param bytesMost the size above which an envelope is split into fragments
    */
   public ClusterTransport(HostId self, int bytesMost) {
     this.self = self;
     this.bytesMost = bytesMost;
   }
 
-  /** This node's own HOST:PORT between nodes, or null before the first actor system. */
+  /**
+   * Returns this node's cluster address as HOST:PORT, or null before the first actor system has
+   * started.
+   */
   public String ownAddress() {
     return ownAddress;
   }
 
-  /** Delivers to these from now on. */
+  /** Sets the recipients of incoming messages. */
   public void deliverTo(Recipients those) {
     recipients = those;
   }
 
-  /** For metrics. */
   public Counters counters() {
     return counters;
   }
@@ -122,9 +127,9 @@ public final class ClusterTransport implements Transport {
   }
 
   /**
-   * Sends to whoever is at HOST:PORT.
+   * Sends a message to the node at HOST:PORT.
    *
-   * @param to whom it is for, or null when that is not known
+   * @param to the node's name, or null if unknown
    */
   void sendTo(String address, NodeName to, WireMessage message) {
     ActorSystem<?> through = system;
@@ -152,19 +157,19 @@ public final class ClusterTransport implements Transport {
     }
   }
 
-  /** Replaces what is known about where members are, HOST:PORT by name. */
+  /** Replaces the mapping from member names to HOST:PORT. */
   void addresses(Map<NodeName, String> known) {
     addresses = Map.copyOf(known);
   }
 
-  /** Told of every hello that arrives from another node, with the sender's HOST:PORT. */
+  /** Sets the listener that receives each incoming hello with the sender's HOST:PORT. */
   void onHello(BiConsumer<String, Envelope> listener) {
     knocks = listener;
   }
 
   /**
-   * The endpoint, to be spawned by the guardian under the name {@link #ENDPOINT}. From then on
-   * messages go through this system.
+   * Returns the endpoint's behavior, which the guardian must spawn under the name {@link
+   * #ENDPOINT}. The transport then sends through that actor system.
    */
   Behavior<SerializedEnvelope> endpoint(String address) {
     return Behaviors.setup(
@@ -189,7 +194,7 @@ public final class ClusterTransport implements Transport {
         });
   }
 
-  /** Where the endpoint should run: never behind work that can wait. */
+  /** Returns the endpoint's dispatcher, which is not shared with low-priority work. */
   static DispatcherSelector dispatcher() {
     return DispatcherSelector.fromConfig("mosd-urgent-dispatcher");
   }
@@ -213,7 +218,7 @@ public final class ClusterTransport implements Transport {
       }
     } catch (IOException unreadable) {
       counters.unreadable.increment();
-      // A newer version says it again every second.
+      // Warn only once, because a newer node may resend an unknown message every second.
       boolean first =
           complained.size() < COMPLAINTS_MOST && complained.add(letter.sender() + letter.name());
       Level level = first ? Level.WARN : Level.DEBUG;

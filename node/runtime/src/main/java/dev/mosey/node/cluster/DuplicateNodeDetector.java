@@ -5,39 +5,45 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells a member that comes back from another address from a copy of its data directory that was
- * started beside it: both have its name and its books. Whoever comes is let in once the member has
- * not answered a question for a while, and refused once it has answered one that was asked after
- * the other came. A plain object of the {@link Membership}'s actor.
+ * Distinguishes a member that restarted at a new address from a copy of its data directory that
+ * runs beside it; both have the same name and store id. The newcomer is admitted if the existing
+ * member does not reply in time, and refused if the member replies to a hello sent after the
+ * newcomer appeared. Confined to the {@link Membership} actor.
  */
 final class DuplicateNodeDetector {
   private final long patienceMillis;
   private final Map<NodeName, Case> cases = new HashMap<>();
 
-  /** Who came, and when the member was asked last of all that it has answered. */
+  /**
+   * A newcomer's claim to a member's name.
+   *
+   * @param address the newcomer's address
+   * @param sinceMillis when the newcomer first appeared
+   * @param answeredMillis the send time of the latest hello to which the existing member replied
+   */
   private record Case(String address, long sinceMillis, long answeredMillis) {}
 
-  /** Who comes is ... */
+  /** The classification of a newcomer. */
   enum Verdict {
-    /** ... not known yet: ask the member, and wait for the next knock. */
+    /** The caller should send a hello to the existing member and wait for the newcomer to retry. */
     ASK,
-    /** ... another: the member lives. */
+    /** The existing member is alive, so the newcomer is a copy. */
     RIVAL,
-    /** ... the member itself, in a later life. */
+    /** The newcomer is a later session of the member. */
     SUCCESSOR
   }
 
   /**
-   * Nobody has come yet.
+   * Creates a detector.
    *
-   * @param patienceMillis so long a member may take to answer; how long the word of one that has
-   *     answered holds, too
+   * @param patienceMillis how long a member may take to reply, and also how long its reply stays
+   *     valid
    */
   DuplicateNodeDetector(long patienceMillis) {
     this.patienceMillis = patienceMillis;
   }
 
-  /** Judges who knocks under the name of a member, from another address than the member's. */
+  /** Classifies a node that uses a member's name from a different address. */
   Verdict judge(NodeName name, String address, long nowMillis) {
     Case known = cases.get(name);
     if (known != null && known.answeredMillis() >= known.sinceMillis()) {
@@ -57,7 +63,7 @@ final class DuplicateNodeDetector {
     return Verdict.SUCCESSOR;
   }
 
-  /** The member of this name has answered, from its own address, what it was asked at that time. */
+  /** Records that the member replied, from its known address, to a hello sent at the given time. */
   void answered(NodeName name, long askedMillis) {
     cases.computeIfPresent(
         name,

@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Envelopes that arrive in parts, until they are whole. What misses a part for good makes room for
- * what comes later. A plain object of one actor.
+ * Splits large envelopes into fragments and reassembles them. When the buffer is full, the oldest
+ * incomplete envelopes are evicted. Confined to one actor.
  */
 final class EnvelopeAssembler {
-  /** Largest envelope that is sent at all: far more than what is admitted at submit. */
+  /** The maximum size of an envelope, far above the size limit of a submission. */
   static final int WHOLE_BYTES_MOST = 4 << 20;
 
   private static final int KEPT_BYTES_MOST = 8 * WHOLE_BYTES_MOST;
@@ -36,7 +36,7 @@ final class EnvelopeAssembler {
     }
   }
 
-  /** An envelope in parts of at most so many bytes. */
+  /** Splits an envelope into fragments of at most the given size. */
   static List<Part> of(long number, byte[] envelope, int partBytesMost) {
     int count = (envelope.length + partBytesMost - 1) / partBytesMost;
     List<Part> parts = new ArrayList<>(count);
@@ -49,9 +49,9 @@ final class EnvelopeAssembler {
   }
 
   /**
-   * Takes a part; returns the envelope when it is whole, else null.
+   * Adds a fragment. Returns the envelope if it is now complete, otherwise null.
    *
-   * @throws IOException when it can be no part of one
+   * @throws IOException if the fragment is invalid
    */
   byte[] take(HostId from, Part part) throws IOException {
     boolean possible =

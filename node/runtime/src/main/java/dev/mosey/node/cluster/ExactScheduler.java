@@ -20,13 +20,12 @@ import scala.concurrent.ExecutionContext;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * The timers of an actor system, on the JDK's own: its one thread wakes when something is due.
- * Pekko's wakes with every tick whether there is work or not (at its usual 10 ms that takes more
- * than half a hundredth of a core, with one such thread in each actor system), and is late by up to
- * two ticks.
+ * A Pekko scheduler backed by the JDK's timer, whose single thread wakes only when a task is due.
+ * Pekko's default scheduler wakes on every tick, which at the usual 10 ms costs over 0.5% of a core
+ * per actor system, and it fires up to two ticks late.
  *
- * <p>What is repeated every quarter of a second, or a multiple of it, falls due together in both
- * actor systems of a node: an idle node spends most of its time on waking up.
+ * <p>Timers whose interval is a multiple of 250 ms are aligned across both of a node's actor
+ * systems, because wake-ups dominate the CPU time of an idle node.
  */
 public final class ExactScheduler extends AbstractScheduler implements Closeable {
   private static final double MOST_A_SECOND = 1_000;
@@ -35,7 +34,7 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
   private final ScheduledThreadPoolExecutor timers;
   private final Set<Runnable> inAnyCase = ConcurrentHashMap.newKeySet();
 
-  /** When something is due again that was due at the given time and has just run. */
+  /** Returns the next due time of a periodic task that was due at {@code last} and has just run. */
   static long due(long intervalNanos, long now, long last) {
     if (intervalNanos > 0 && intervalNanos % TOGETHER_NANOS == 0) {
       long due = now + intervalNanos;
@@ -44,7 +43,10 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
     return last + intervalNanos;
   }
 
-  /** How long to wait before this runs once. Pekko's cluster repeats what it does by such tasks. */
+  /**
+   * Returns the delay of a one-shot task. Aligns the tasks that Pekko Cluster reschedules for its
+   * periodic work.
+   */
   static long delay(Runnable task, long nanos, long now) {
     return task instanceof SchedulerTask ? due(nanos, now, now) - now : nanos;
   }
@@ -56,7 +58,10 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
     }
   }
 
-  /** One run at a time: the next is set when this one is over, also where many are overdue. */
+  /**
+   * A periodic task. Runs never overlap: the next is scheduled when the current one finishes, even
+   * if several are overdue.
+   */
   private final class Repeated implements Runnable, Cancellable {
     private final Runnable task;
     private final ExecutionContext where;
@@ -87,7 +92,7 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
       try {
         next(Math.max(dueNanos - now, 0));
       } catch (IllegalStateException ended) {
-        // The actor system has: nothing is to be repeated any more.
+        // The actor system has terminated, so stop repeating.
       }
     }
 
@@ -123,14 +128,14 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
     }
   }
 
-  /** As Pekko makes it, by name: {@code pekko.scheduler.implementation}. */
+  /** Called by Pekko through reflection; see {@code pekko.scheduler.implementation}. */
   public ExactScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
     timers = new ScheduledThreadPoolExecutor(1, threads);
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  /** What Pekko's scheduleAtFixedRate comes to; that users should not call it is their affair. */
+  /** Implements Pekko's {@code scheduleAtFixedRate}. The deprecation applies only to callers. */
   @Override
   @SuppressWarnings("deprecation")
   public Cancellable schedule(
@@ -173,7 +178,7 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
     try {
       return timers.schedule(due, delayNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException closed) {
-      // What Pekko expects of a scheduler whose actor system has ended.
+      // Pekko expects this exception after the actor system has terminated.
       SchedulerException known = new SchedulerException("the scheduler is shut down");
       known.addSuppressed(closed);
       throw new IllegalStateException(known.getMessage(), known);
@@ -185,7 +190,7 @@ public final class ExactScheduler extends AbstractScheduler implements Closeable
     return MOST_A_SECOND;
   }
 
-  /** Ends the thread; what was to run in any case runs now. */
+  /** Stops the timer thread and runs the pending {@code TaskRunOnClose} tasks. */
   @Override
   public void close() {
     timers.shutdownNow();

@@ -4,10 +4,11 @@ import dev.mosey.protocol.id.NodeName;
 import java.util.Collection;
 
 /**
- * Whom a node outside supports as founder of a cluster: the lowest name that it has heard of
- * lately, and nobody else for a while. A supporter is bound for longer, from its answer, than the
- * founder counts on it, from its question; so of two founders who need the same supporter only one
- * gets it in time. A plain object of one actor.
+ * Holds the vote of a node that has not yet joined on which node should found the cluster. The node
+ * votes for the lowest name that it has recently heard from, and cannot change its vote for a
+ * while. A vote binds the voter (measured from its reply) for longer than the candidate counts it
+ * (measured from its request), so two candidates never count the same voter at once. Confined to
+ * one actor.
  */
 final class FounderVote {
   private final long boundMillis;
@@ -15,21 +16,20 @@ final class FounderVote {
   private long boundUntilMillis;
 
   /**
-   * Bound to nobody.
+   * Creates an instance that has not voted.
    *
-   * @param boundMillis how long support binds
+   * @param boundMillis how long a vote is binding
    */
   FounderVote(long boundMillis) {
     this.boundMillis = boundMillis;
   }
 
   /**
-   * Whom this node supports, from now on for the time that binds, itself excepted: its own founding
-   * takes no time. Null when it is still bound to another one than the lowest candidate.
+   * Votes for the lowest candidate and returns it, or returns null while bound to a different one.
+   * A node's vote for itself is not binding, because it founds the cluster immediately.
    *
-   * @param self this node
-   * @param others names heard of lately
-   * @param nowMillis on a clock that only goes forward
+   * @param others the nodes recently heard from
+   * @param nowMillis the time on a monotonic clock
    */
   NodeName give(NodeName self, Collection<NodeName> others, long nowMillis) {
     NodeName lowest =
@@ -47,7 +47,7 @@ final class FounderVote {
     return lowest;
   }
 
-  /** Whether it is bound to nobody. */
+  /** True if no earlier vote is still binding. */
   boolean free(long nowMillis) {
     return supported == null || nowMillis >= boundUntilMillis;
   }

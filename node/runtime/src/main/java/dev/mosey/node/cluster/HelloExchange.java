@@ -8,14 +8,15 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What a node says of itself, and reads of the others' sayings. A plain object of one actor. */
+/** Builds this node's hello messages and interprets those of its peers. Confined to one actor. */
 final class HelloExchange {
   /**
-   * A capability: its streams are at its port between nodes, behind {@code StreamEndpoint.MARK}.
+   * The capability to serve streams on the cluster port, on connections that start with {@code
+   * StreamEndpoint.MARK}.
    */
   static final String ONE_PORT = "one-port";
 
-  /** So many members are named at most, the lowest names; the others are counted. */
+  /** A hello lists at most this many members, lowest names first, and only counts the rest. */
   private static final int MEMBERS_NAMED = 500;
 
   private final MembershipDependencies wiring;
@@ -27,11 +28,11 @@ final class HelloExchange {
   }
 
   /**
-   * A hello.
+   * Builds a hello.
    *
-   * @param to for whom, null when that is not known
-   * @param inCluster whether this node is a member
-   * @param known the members, or those remembered
+   * @param to the recipient, or null if unknown
+   * @param inCluster true if this node is a member
+   * @param known the current members, or the remembered ones before joining
    */
   Hello hello(
       NodeName to,
@@ -64,10 +65,11 @@ final class HelloExchange {
   }
 
   /**
-   * Takes note of who speaks. A node of the first release wants a port for streams alone: it is
-   * opened when the first one is met.
+   * Records the sender if it runs the first release, and opens the dedicated stream port that such
+   * nodes need.
    *
-   * @return whether this one must be told now, because it has not asked
+   * @return true if the sender needs a new hello with that port, because its message was a reply
+   *     and will not be answered
    */
   boolean isNewsFor(HostId from, Hello hello) {
     if (hello.capabilities().contains(ONE_PORT) || !older.add(from)) {
@@ -78,16 +80,17 @@ final class HelloExchange {
   }
 
   /**
-   * Two clusters with one key should never be; if they are, after a partition and hasty downing,
-   * the smaller one gives way, and of equal ones that whose lowest name is higher. Both sides see
-   * it alike.
+   * True if this node must leave its cluster and join the sender's. A partition followed by
+   * premature downing can leave two clusters with the same key. The smaller one yields; on a tie,
+   * the one whose lowest name is higher. Both sides reach the same result.
    *
-   * @param mine the members of this node's cluster; the other is none
+   * @param mine the members of this node's cluster, which do not include the sender
    */
   static boolean mustGiveWay(NodeName self, Set<NodeName> mine, Hello hello) {
     Set<NodeName> theirs = hello.members();
     boolean countsMe = hello.knowsYou() == null ? theirs.contains(self) : hello.knowsYou();
-    // If so, with a past life of this node; their failure detector will find out.
+    // If they list this node, they mean an earlier session, which their failure detector will
+    // remove.
     if (theirs.isEmpty() || countsMe) {
       return false;
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who is asked again in a round, of those who have not answered: everybody at first, then each in
- * every fifth round. Who does not answer is often only busy, and more questions keep it so.
+ * Decides when to resend hellos to nodes that have not replied: in every round at first, then in
+ * every fifth. Such a node is often just overloaded, and more requests would make that worse.
  */
 final class HelloRetrySchedule {
   private static final int ROUNDS_APART = 5;
@@ -16,12 +16,15 @@ final class HelloRetrySchedule {
   private final int eager;
   private Map<String, Long> rounds = Map.of();
 
-  /** Asks in each of so many first rounds. */
+  /** Creates a schedule that retries in each of the first {@code eager} rounds. */
   HelloRetrySchedule(int eager) {
     this.eager = eager;
   }
 
-  /** Which of these addresses to ask now; one that is left out here begins anew later. */
+  /**
+   * Advances one round and returns the addresses to retry. Resets the schedule of any address that
+   * is not passed in.
+   */
   List<String> next(Collection<String> silent) {
     Map<String, Long> now = new HashMap<>();
     List<String> due = new ArrayList<>();

@@ -6,50 +6,48 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Whether a node joins, founds or goes on asking. It joins whoever is in a cluster. It founds one
- * only at its first start without seeds, or when a majority of the members that it remembers
- * answers that it has none, supports it, and its own name is the lowest of these; never because
- * nobody answered. At a first start with a list of seeds that has this node in it, as when all
- * nodes are given the same list, the list stands for the members remembered.
+ * Decides whether a node joins a cluster, founds one or keeps looking. A node joins through any
+ * peer that is already a member. It founds a cluster only on its first start without seeds, or when
+ * a majority of the remembered members votes for it and it has the lowest name of those that
+ * replied. A lack of replies is never enough. On a first start, a seed list that includes this node
+ * takes the place of the remembered members.
  *
- * <p>Support is what keeps two majorities, which share a node, from founding two clusters at once:
- * see {@link FounderVote}.
+ * <p>{@link FounderVote} prevents two overlapping majorities from founding two clusters at once.
  */
 final class JoinPolicy {
   private JoinPolicy() {}
 
-  /** What to do now. */
+  /** The action that the node should take. */
   sealed interface Step {
-    /** Join the cluster of this node. */
+    /** Join the cluster through the given member. */
     record Join(NodeName through) implements Step {}
 
-    /** Begin a cluster. */
+    /** Found a new cluster. */
     record Found() implements Step {}
 
-    /** Go on knocking. */
+    /** Keep sending hellos. */
     record Wait() implements Step {}
   }
 
   /**
-   * What is known of another node, no older than some knocks.
+   * A peer's state, as reported within the last few discovery rounds.
    *
-   * @param inCluster whether it says that it is in a cluster
-   * @param supportsMe whether it supports this node, by an answer to a knock that is young enough
-   * @param seed whether it is at the address of a seed
+   * @param inCluster true if the peer is a member of a cluster
+   * @param supportsMe true if the peer voted for this node and the vote has not expired
+   * @param seed true if the peer's address is a seed
    */
   record Heard(boolean inCluster, boolean supportsMe, boolean seed) {}
 
   /**
-   * Where a node stands.
+   * The state of the deciding node.
    *
-   * @param self this node
-   * @param first whether it has never met another; if it has, and all were forgotten, it is the
-   *     whole cluster, whatever its seeds are
-   * @param remembered members met and not forgotten, without this node
-   * @param otherSeeds how many seeds there are, without this node
-   * @param amongSeeds whether this node is one of the seeds
-   * @param supportsItself whether this node is free to support itself
-   * @param askedLong whether everybody has had the time to answer
+   * @param first true if the node has never met a peer. A node that has forgotten all its peers is
+   *     instead the whole cluster, regardless of its seeds
+   * @param remembered the members that were met and not forgotten, excluding this node
+   * @param otherSeeds the number of seeds, excluding this node
+   * @param amongSeeds true if this node is one of the seeds
+   * @param supportsItself true if this node is not bound by a vote for another node
+   * @param askedLong true if all peers have had time to reply
    */
   record Standing(
       NodeName self,
@@ -60,7 +58,7 @@ final class JoinPolicy {
       boolean supportsItself,
       boolean askedLong) {}
 
-  /** Decides; {@code heard} has no hello of this node itself. */
+  /** Returns the next action. {@code heard} must not include this node. */
   static Step decide(Standing standing, Map<NodeName, Heard> heard) {
     Map<NodeName, Heard> sorted = new TreeMap<>(heard);
     for (Map.Entry<NodeName, Heard> each : sorted.entrySet()) {
@@ -75,7 +73,7 @@ final class JoinPolicy {
     if (first && !standing.amongSeeds() || !standing.supportsItself()) {
       return new Step.Wait();
     }
-    // Those it has forgotten may be there again, and remember it.
+    // Forgotten nodes may be running again and still remember this node.
     if (!first && standing.remembered().isEmpty() && !standing.askedLong()) {
       return new Step.Wait();
     }

@@ -7,21 +7,22 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Nodes with another key, met on the search for the cluster. A new node that finds none but these
- * has another key than its cluster. One that remembers members has been let in before: these may
- * only be slow, and somebody else has the port of a node that is away. A plain object of one actor.
+ * Tracks the nodes with a different cluster key that are found during discovery. A new node that
+ * finds only such nodes has the wrong key, and gives up. A node that remembers members keeps
+ * trying: its peers may be slow, and an unrelated node may have reused the port of one that is
+ * down. Confined to one actor.
  */
 final class KeyMismatchTracker {
   private final Set<String> met = new TreeSet<>();
 
   /**
-   * How the search stands.
+   * The current state of discovery.
    *
-   * @param asked HOST:PORT of all at which this node knocks
-   * @param seeds those of them that it was given
-   * @param answered whether anybody with its own key has answered lately
-   * @param askedLong whether everybody has had the time to answer
-   * @param remembers whether it remembers members
+   * @param asked the HOST:PORT of every node being contacted
+   * @param seeds the configured seeds among them
+   * @param answered true if a node with the same key has replied recently
+   * @param askedLong true if all nodes have had time to reply
+   * @param remembers true if this node remembers any members
    */
   record Search(
       Set<String> asked,
@@ -31,26 +32,26 @@ final class KeyMismatchTracker {
       boolean remembers) {}
 
   /**
-   * None but strangers were found.
+   * The result when only nodes with a different key were found.
    *
-   * @param why names one of them
-   * @param givesUp whether the search is over
+   * @param why names one of those nodes
+   * @param givesUp true if this node should stop trying to join
    */
   record Alone(Reason why, boolean givesUp) {}
 
-  /** Another search begins. */
+  /** Clears the recorded mismatches when discovery restarts. */
   void forget() {
     met.clear();
   }
 
-  /** Takes note of one at HOST:PORT; whether it is new. */
+  /** Records a mismatch at HOST:PORT, and returns true if it is new. */
   boolean meet(String address) {
     return met.add(address);
   }
 
   /**
-   * What is to be said of them; empty while others may answer. One of them alone may have taken the
-   * port of a node that was away: the others have time.
+   * Returns the mismatch to report, or empty while other nodes may still reply. A single mismatch
+   * is not conclusive, because the port may have been reused.
    */
   Optional<Alone> judge(Search search) {
     if (search.answered() || !search.askedLong() && !met.containsAll(search.asked())) {

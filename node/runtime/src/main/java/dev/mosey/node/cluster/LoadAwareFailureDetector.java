@@ -9,12 +9,14 @@ import org.apache.pekko.remote.FailureDetector;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
 
 /**
- * Pekko's failure detector, which waits longer on a crowded machine: there a node hears the others
- * late because it gets no core itself. If it took them for lost, all would be removed and join
- * again, which is the most work that nodes can make each other.
+ * Wraps Pekko's failure detector to tolerate longer pauses on an overloaded machine, where
+ * heartbeats seem late because this node gets no CPU time. False positives would make nodes leave
+ * and rejoin, which adds even more load.
  */
 public final class LoadAwareFailureDetector implements FailureDetector {
-  /** Up to so many threads that want each core the usual pause is enough. */
+  /**
+   * Up to this many runnable threads per core, the configured heartbeat pause applies unchanged.
+   */
   private static final double USUAL_CROWD = 10;
 
   private static final double PAUSES_MOST = 30;
@@ -25,10 +27,13 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   private final LongSupplier clock;
   private long heardNanos;
 
-  /** It stays so when the crowd grows. */
+  /** Stays true until the next heartbeat, even if the load rises. */
   private boolean lost;
 
-  /** As Pekko makes it, by name: {@code pekko.cluster.failure-detector.implementation-class}. */
+  /**
+   * Called by Pekko through reflection; see {@code
+   * pekko.cluster.failure-detector.implementation-class}.
+   */
   public LoadAwareFailureDetector(Config config, EventStream events) {
     this(
         new PhiAccrualFailureDetector(config, events),
@@ -55,7 +60,8 @@ public final class LoadAwareFailureDetector implements FailureDetector {
   @Override
   public synchronized boolean isAvailable() {
     if (!lost && !usual.isAvailable()) {
-      // Steeply: a machine that is merely full should notice a loss as soon as others.
+      // The factor is cubic, so that a merely busy machine detects failures as quickly as an idle
+      // one.
       double pauses = Math.min(PAUSES_MOST, Math.pow(crowd.getAsDouble() / USUAL_CROWD, 3));
       lost = clock.getAsLong() - heardNanos > pauses * pauseNanos;
     }

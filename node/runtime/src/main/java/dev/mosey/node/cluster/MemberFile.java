@@ -13,9 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members that a node has met, kept in its data directory: with these it finds its cluster
- * again after a restart, in whatever order the nodes come up, and without them it would found a
- * second one.
+ * Stores the known members in the node's data directory. After a restart, the node uses them to
+ * find its cluster regardless of startup order, rather than founding a second one.
  */
 public final class MemberFile {
   private static final Logger LOG = LoggerFactory.getLogger(MemberFile.class);
@@ -26,20 +25,21 @@ public final class MemberFile {
   private boolean first;
 
   /**
-   * A member.
+   * A member that this node has met.
    *
-   * @param name of it
-   * @param address HOST:PORT between nodes, where it was last
-   * @param storeId identity of its books; a node of that name with another one is somebody else
+   * @param address its last known cluster address, as HOST:PORT
+   * @param storeId the id of its job records; a node with the same name and another id is a
+   *     different node
    */
   public record Remembered(NodeName name, String address, String storeId) {}
 
   private record Content(List<Remembered> members) {}
 
   /**
-   * A file, given by how to read it and how to replace it as a whole, durably.
+   * Creates an instance that accesses the file through callbacks.
    *
-   * @param reader empty when there is no such file
+   * @param reader returns the content, or empty if the file does not exist
+   * @param writer replaces the content atomically and durably
    */
   public MemberFile(Supplier<Optional<String>> reader, Consumer<String> writer) {
     this.reader = reader;
@@ -47,9 +47,9 @@ public final class MemberFile {
   }
 
   /**
-   * What was written last; empty at the first start.
+   * Returns the stored members, or an empty list on the first start.
    *
-   * @throws IllegalArgumentException when it can't be parsed
+   * @throws IllegalArgumentException if the file cannot be parsed
    */
   List<Remembered> read() {
     Optional<String> text = reader.get();
@@ -62,15 +62,16 @@ public final class MemberFile {
     return written;
   }
 
-  /** Whether this node has never met another; not so when all were met and then forgotten. */
+  /** True if this node has never met a peer. Forgetting all peers does not make it true again. */
   boolean first() {
     return first;
   }
 
   /**
-   * Replaces the content if it differs. A failure is logged: the older list still serves.
+   * Writes the members if they have changed. A failure is only logged, because the old list is
+   * still usable.
    *
-   * @return whether the file has this content now
+   * @return true if the file now has this content
    */
   boolean write(Collection<Remembered> members) {
     List<Remembered> list = new ArrayList<>(members);

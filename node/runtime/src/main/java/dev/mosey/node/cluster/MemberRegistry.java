@@ -19,8 +19,8 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 
 /**
- * What one node knows of the others: the members by Pekko's word, their hellos, and those that it
- * remembers. A plain object of the {@link Membership}'s actor.
+ * Holds one node's knowledge of its peers: the members reported by Pekko, their latest hellos, and
+ * the members remembered from earlier. Confined to the {@link Membership} actor.
  */
 final class MemberRegistry {
   private static final Set<MemberStatus> PRESENT =
@@ -33,7 +33,7 @@ final class MemberRegistry {
   private final Map<NodeName, Remembered> remembered = new TreeMap<>();
   private final Map<NodeName, Long> awaySince = new HashMap<>();
 
-  /** The members by name; null when they have changed. */
+  /** A cache of the members by name; null when invalidated. */
   private Map<NodeName, Member> named;
 
   /** A hello with its sender's session and address. */
@@ -45,7 +45,7 @@ final class MemberRegistry {
     this.remembered.remove(self);
   }
 
-  /** Takes note of a member in its present status. */
+  /** Adds or removes a member according to its status. */
   void member(Member member) {
     named = null;
     if (PRESENT.contains(member.status())) {
@@ -65,7 +65,10 @@ final class MemberRegistry {
     }
   }
 
-  /** Takes note of a hello; returns false when a later life of that node has spoken already. */
+  /**
+   * Records a hello. Returns false, and ignores the hello, if a later session of the sender is
+   * already known.
+   */
   boolean said(Said hello) {
     Said before = said.get(hello.from().node());
     if (before != null && before.from().session() > hello.from().session()) {
@@ -76,8 +79,8 @@ final class MemberRegistry {
   }
 
   /**
-   * Takes the members that answer into what is remembered. Who does not was remembered while it
-   * did, or has been forgotten since.
+   * Adds the reachable members to the known members. An unreachable member was either added earlier
+   * or has been deliberately forgotten.
    */
   void rememberMembers() {
     byName()
@@ -96,29 +99,29 @@ final class MemberRegistry {
     said.remove(name);
   }
 
-  /** All that were met, by name; not this node itself. */
+  /** Returns all nodes that were met and not forgotten, excluding this node. */
   Map<NodeName, Remembered> remembered() {
     return remembered;
   }
 
-  /** Whether this very life of a node is a member. */
+  /** True if exactly this actor system instance is a member. */
   boolean has(UniqueAddress address) {
     return members.containsKey(address);
   }
 
-  /** Members, this node among them. */
+  /** Returns the names of the members, including this node. */
   Set<NodeName> memberNames() {
     return byName().keySet();
   }
 
-  /** Identity of each member's books. */
+  /** Returns the store id of each member's job records. */
   Map<NodeName, String> stores() {
     Map<NodeName, String> stores = new HashMap<>();
     byName().forEach((name, member) -> stores.put(name, PekkoConfig.storeIn(member.getRoles())));
     return stores;
   }
 
-  /** Where each other member is. */
+  /** Returns the HOST:PORT of each other member. */
   Map<NodeName, String> addresses() {
     Map<NodeName, String> addresses = new HashMap<>();
     byName().forEach((name, member) -> addresses.put(name, addressOf(member)));
@@ -126,7 +129,10 @@ final class MemberRegistry {
     return addresses;
   }
 
-  /** Members of this name at another address than this: an earlier life that is over. */
+  /**
+   * Returns the members with this name at a different address, which are stale sessions of that
+   * node.
+   */
   List<Member> elsewhere(NodeName name, String address) {
     List<Member> others = new ArrayList<>();
     for (Member member : members.values()) {
@@ -138,7 +144,7 @@ final class MemberRegistry {
     return others;
   }
 
-  /** Members that have not said hello from where they are now. */
+  /** Returns the members that have not sent a hello from their current address. */
   Map<NodeName, String> silent() {
     Map<NodeName, String> silent = addresses();
     silent
@@ -151,7 +157,7 @@ final class MemberRegistry {
     return silent;
   }
 
-  /** Who is remembered at HOST:PORT, or null. */
+  /** Returns the name of the known member at HOST:PORT, or null. */
   NodeName at(String address) {
     return remembered.values().stream()
         .filter(each -> each.address().equals(address))
@@ -160,7 +166,7 @@ final class MemberRegistry {
         .orElse(null);
   }
 
-  /** Members that do not answer, and those that were members and are none, by HOST:PORT. */
+  /** Returns the unreachable members and the former members, keyed by HOST:PORT. */
   Map<String, NodeName> outOfReach() {
     Map<String, NodeName> away = new TreeMap<>();
     Map<NodeName, Member> present = byName();
@@ -174,13 +180,13 @@ final class MemberRegistry {
     return away;
   }
 
-  /** The HTTP interface that it named last, or null. */
+  /** Returns the HTTP URL from the node's latest hello, or null. */
   String httpOf(NodeName name) {
     Said last = said.get(name);
     return last == null ? null : last.hello().httpUrl();
   }
 
-  /** Takes one in that was no member of this cluster. */
+  /** Adds a node from outside this cluster to the known members. */
   void remember(NodeName name, String address, Hello hello) {
     remembered.put(name, new Remembered(name, address, hello.books().storeId()));
   }
@@ -217,7 +223,8 @@ final class MemberRegistry {
   }
 
   /**
-   * Of two members of one name that one which answers, else the younger: the other is a past life.
+   * Returns the members by name. Of two with the same name, prefers the reachable one, then the
+   * younger; the other is stale.
    */
   private Map<NodeName, Member> byName() {
     if (named == null) {

@@ -35,23 +35,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the cluster, joins it, and knows who belongs to it.
+ * The actor that discovers the cluster, joins it and tracks its members.
  *
  * <pre>
- *   knocking --(somebody is in a cluster, or this node may found one)--> joining
- *   joining  --(member)--> inside
- *   joining  --(patience is over)--> knocking
+ *   discovering --(a peer is a member, or this node may found a cluster)--> joining
+ *   joining     --(became a member)--> joined
+ *   joining     --(timeout)--> discovering
  * </pre>
  *
- * <p>A node knocks at its seeds and at every member that it remembers; whoever is there answers
- * with its own hello. Whether to join, to found or to go on is {@link JoinPolicy}'s decision.
- * Inside, it answers knocks, asks every member for its hello, and tells its listener whenever
- * something changed. What it says proves nothing about what runs where: the lease does.
+ * <p>During discovery, the node sends a hello to its seeds and known members, which reply with
+ * their own. {@link JoinPolicy} decides whether to join, found a cluster or wait. Once joined, the
+ * actor replies to hellos, requests one from every member and notifies its listener of changes.
+ * Membership is never evidence that a task has stopped; that is the job of leases.
  */
 public final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-  /** An answer counts for so many knocks from the question on; see {@link FounderVote}. */
+  /**
+   * A reply is valid for this many discovery rounds after the request was sent; see {@link
+   * FounderVote}.
+   */
   private static final int ANSWER_LIFE_KNOCKS = 8;
 
   private static final int SUPPORT_KNOCKS = 14;
@@ -84,13 +87,13 @@ public final class Membership {
   private Reason noneButStrangers;
   private MembershipView published;
 
-  /** What a membership understands. */
+  /** A message to the membership actor. */
   public sealed interface Command {}
 
   /**
-   * A member that has left for good need not be asked for, or waited for, any more.
+   * Forgets a member that has left permanently, so that it is no longer contacted or waited for.
    *
-   * @param replyTo told whether that is durable
+   * @param replyTo receives true if the change is durable
    */
   public record Forget(NodeName name, ActorRef<Boolean> replyTo) implements Command {}
 
@@ -108,7 +111,9 @@ public final class Membership {
 
   private record PatienceOver() implements Command {}
 
-  /** A hello, and since when at the latest what it says is true. */
+  /**
+   * A peer's hello, the time from which its age is measured, and whether its founder vote counts.
+   */
   private record Answer(MemberRegistry.Said said, long sinceMillis, boolean support) {}
 
   private Membership(
@@ -128,7 +133,7 @@ public final class Membership {
     this.namesakes = new DuplicateNodeDetector(knockMillis() * ANSWER_LIFE_KNOCKS);
   }
 
-  /** A membership that begins to look for its cluster at once. */
+  /** Creates the actor, which starts discovery immediately. */
   public static Behavior<Command> create(MembershipDependencies wiring) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new Membership(wiring, context, timers).start()));
@@ -238,7 +243,7 @@ public final class Membership {
     answers.values().removeIf(answer -> answer.sinceMillis() < oldest);
   }
 
-  /** Whom this node supports as founder now, or null. */
+  /** Votes for a founder. Returns null while an earlier vote for another node is binding. */
   private NodeName supported() {
     forgetOldAnswers();
     Set<NodeName> candidates = new HashSet<>(answers.keySet());
@@ -381,7 +386,8 @@ public final class Membership {
     long now = nowMillis();
     Long asked = hello.answer() ? knockedAtMillis.get(hello.knock()) : null;
     Answer before = answers.get(name);
-    // That a node is in a cluster counts however late it says so: only support has an age.
+    // A peer's report that it is in a cluster counts however late it arrives. Only votes age from
+    // the time of the request.
     if (asked != null && !hello.inCluster()) {
       answers.put(name, new Answer(said, asked, true));
     } else if (before == null || hello.inCluster() || !before.support()) {
@@ -398,7 +404,7 @@ public final class Membership {
     boolean apart = member && hello.inCluster() && !mine.isEmpty() && !mine.contains(other);
     if (apart && !givesWay && HelloExchange.mustGiveWay(wiring.self().node(), mine, hello)) {
       givesWay = true;
-      // It may have been forgotten here: then nobody would look for it.
+      // This node may have forgotten the peer, and would then not contact it when rejoining.
       roster.remember(other, address, hello);
       wiring.file().write(roster.remembered().values());
       int size = Math.max(hello.size(), hello.members().size());
@@ -425,7 +431,7 @@ public final class Membership {
     return publishSoon();
   }
 
-  /** Not the cluster's own word for it, which comes later than its events. */
+  /** Checks the registry, because Pekko updates its own view only after publishing the event. */
   private boolean isIn() {
     return roster.has(cluster.selfMember().uniqueAddress());
   }
@@ -442,7 +448,10 @@ public final class Membership {
     }
   }
 
-  /** A new node that finds none but strangers ends; one that remembers members says so. */
+  /**
+   * Handles the case that only nodes with a different key were found: a new node gives up, and one
+   * with known members reports it.
+   */
   private void judgeStrangers() {
     Optional<KeyMismatchTracker.Alone> alone =
         strangers.judge(
@@ -466,7 +475,10 @@ public final class Membership {
     return Behaviors.same();
   }
 
-  /** Once for all that waits in the mailbox: each view costs a walk over the members. */
+  /**
+   * Publishes after the messages already in the mailbox, because building a view iterates over all
+   * members.
+   */
   private Behavior<Command> publishSoon() {
     if (!publishDue) {
       publishDue = true;
@@ -499,7 +511,7 @@ public final class Membership {
     return greeting.hello(to, member, known, knock, supports, refusal, answer);
   }
 
-  /** Where to knock. */
+  /** Returns the addresses to contact during discovery: the seeds and the known members. */
   private Set<String> targets() {
     Set<String> targets = seeds();
     roster.remembered().values().forEach(each -> targets.add(each.address()));

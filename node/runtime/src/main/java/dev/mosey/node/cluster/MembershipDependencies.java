@@ -11,22 +11,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What a membership is wired to.
+ * The services and callbacks of the membership actor.
  *
- * @param settings of the cluster
- * @param seeds to knock at
- * @param self this node in its present session
- * @param books identity of its books
- * @param capabilities what it can do, by name
- * @param httpUrl of its HTTP interface
- * @param streamAddress opens a port for streams alone, for nodes of the first release
- * @param office the post
- * @param courier visits those that the post does not reach
- * @param key tells of nodes with another key
- * @param file the members remembered
- * @param changed told of every change, from the actor
- * @param refused told, in one line, when this node is not let in
- * @param rival told, in one line, when this node must give its cluster up for another one
+ * @param self this node's name and current session
+ * @param books the id of its job records
+ * @param capabilities the protocol capabilities to advertise
+ * @param httpUrl the URL of its HTTP API
+ * @param streamAddress opens the dedicated stream port for nodes of the first release
+ * @param courier contacts nodes that the transport cannot reach
+ * @param key reports nodes that have a different key
+ * @param file stores the known members
+ * @param changed called by the actor with every membership change
+ * @param refused called with the reason when this node cannot join
+ * @param rival called with a one-line reason when this node must leave its cluster to join another
  */
 record MembershipDependencies(
     ClusterSettings settings,

@@ -11,14 +11,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who belongs to the cluster, as this node sees it at one moment. It proves nothing about what runs
- * where: the lease does.
+ * A snapshot of the cluster's membership as this node sees it. Membership is never evidence that a
+ * task has stopped; that is the job of leases.
  *
- * @param self this node
- * @param member whether this node is a member itself
- * @param nodes every member, and every node that was one and is remembered, by name
- * @param blocked one line for each way between this node and another that a firewall blocks, and
- *     one for a cluster with another key where this node looks for its own and finds nobody else
+ * @param member true if this node is a member
+ * @param nodes all members and remembered former members, by name
+ * @param blocked one reason for each blocked route between this node and a peer, and one if
+ *     discovery found only nodes with a different key
  */
 public record MembershipView(
     NodeName self, boolean member, Map<NodeName, Node> nodes, List<Reason> blocked) {
@@ -27,22 +26,23 @@ public record MembershipView(
     blocked = List.copyOf(blocked);
   }
 
-  /** One where every way is open. */
+  /** Creates a view without connectivity problems. */
   public MembershipView(NodeName self, boolean member, Map<NodeName, Node> nodes) {
     this(self, member, nodes, List.of());
   }
 
   /**
-   * A node that is known.
+   * A current or former member.
    *
-   * @param name of it
-   * @param address HOST:PORT between nodes, where it is or was last
-   * @param member whether it is a member now
-   * @param reachable whether it is a member and answers
-   * @param awaySinceMillis epoch milliseconds since when it has not been reachable; 0 while it is
-   * @param hello what it said of itself, or null when it has not yet
-   * @param keepsBooks whether it is a home; false while it is away
-   * @param has labels, and resources beside cores and memory, in all; nothing while it is away
+   * @param address its last known cluster address, as HOST:PORT
+   * @param member true if it is currently a member
+   * @param reachable true if it is a member and responds
+   * @param awaySinceMillis when it became unreachable, in epoch milliseconds; 0 while it is
+   *     reachable
+   * @param hello its latest hello, or null if none has arrived
+   * @param keepsBooks true if it is a member with the home role
+   * @param has its labels and total resources other than cores and memory; empty while it is not a
+   *     member
    */
   public record Node(
       NodeName name,
@@ -54,19 +54,19 @@ public record MembershipView(
       boolean keepsBooks,
       Resources has) {}
 
-  /** The members, by name. */
+  /** Returns the names of the current members. */
   public Set<NodeName> members() {
     return names(true);
   }
 
-  /** The members that don't answer now. */
+  /** Returns the members that are currently unreachable. */
   public Set<NodeName> unreachable() {
     Set<NodeName> unreachable = members();
     unreachable.removeIf(name -> nodes.get(name).reachable());
     return unreachable;
   }
 
-  /** Those that were members, may come back, and are not there now. */
+  /** Returns the former members that have not been forgotten and may return. */
   public Set<NodeName> away() {
     return names(false);
   }

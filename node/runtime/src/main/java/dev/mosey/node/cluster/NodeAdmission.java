@@ -9,24 +9,20 @@ import dev.mosey.protocol.wire.Hello;
 import java.util.Map;
 import java.util.Objects;
 
-/** Whether a node that presents itself may belong to the cluster. */
+/** Decides whether the sender of a hello may join the cluster. */
 final class NodeAdmission {
-  /** The version of the protocol that this node speaks. */
   static final int PROTOCOL = 1;
 
-  /** The oldest version that it understands. */
+  /** The oldest protocol version that this node accepts. */
   private static final int PROTOCOL_LEAST = 1;
 
   private NodeAdmission() {}
 
   /**
-   * Why the sender of a hello is not let in, in one line, or null when it is.
+   * Returns the reason to refuse the sender of a hello, or null to admit it.
    *
-   * @param self this node
    * @param own this node's own hello
-   * @param stores identity of the books of every member, by name
-   * @param from who presents itself
-   * @param hello what it says
+   * @param stores the store id of each member's job records
    */
   static Reason refusal(
       HostId self, Hello own, Map<NodeName, String> stores, HostId from, Hello hello) {

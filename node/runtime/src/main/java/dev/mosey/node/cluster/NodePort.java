@@ -20,17 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one port between nodes. Both of what nodes say to each other comes in here: letters, by
- * Pekko's remoting, and streams. The first byte tells them apart; remoting's is that of a TLS
- * handshake. It listens on loopback behind this port and is reached by a copy in each direction;
- * streams, which carry most bytes, are handed over as they are.
+ * Multiplexes all traffic between nodes on one port, using the first byte of each connection.
+ * Streams, which carry most of the data, and probes start with a marker byte and are passed
+ * directly to their handlers. Any other connection starts with a TLS handshake and is proxied to
+ * Pekko remoting, which listens on loopback.
  */
 final class NodePort implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodePort.class);
   private static final int BACKLOG = 1024;
   private static final int BUFFER_BYTES = 256 * 1024;
 
-  /** So often the buffer is filled for one connection before it is another one's turn. */
+  /** The maximum number of reads from one connection before the next connection is served. */
   private static final int TURNS = 4;
 
   private static final long SELECT_MILLIS = 1_000;
@@ -57,12 +57,12 @@ final class NodePort implements AutoCloseable {
   }
 
   /**
-   * Takes the port; nobody is served before {@link #serve}.
+   * Binds the port. No connection is served until {@link #serve} is called.
    *
-   * @param port 0 lets the system choose
-   * @param others get each connection that begins with their byte, which has been read; must return
-   *     at once
-   * @throws BindException when it can't be had
+   * @param port the port, or 0 for a free one
+   * @param others the handlers by marker byte. Each receives its socket after that byte has been
+   *     read, and must not block
+   * @throws BindException if the port cannot be bound
    */
   static NodePort open(String host, int port, Map<Byte, Consumer<Socket>> others)
       throws BindException {
@@ -88,26 +88,28 @@ final class NodePort implements AutoCloseable {
     return port;
   }
 
-  /** Lets everybody in from now on, who wants remoting to this port of loopback. */
+  /**
+   * Starts serving if necessary, and proxies new remoting connections to the given loopback port.
+   */
   void serve(int remotingPort) {
     boolean first = remoting == 0;
     remoting = remotingPort;
     if (first) {
-      // A thread of its own, of the system's: heartbeats come through here.
+      // Heartbeats pass through this port, so it gets a dedicated platform thread.
       thread = Thread.ofPlatform().name("node-port").daemon().start(this::run);
     }
   }
 
-  /** What a key stands for. */
+  /** The connection state attached to a selection key. */
   private sealed interface Role {
-    /** Somebody who has not said yet what for. */
+    /** A connection whose first byte has not arrived yet. */
     record Newcomer(long sinceNanos) implements Role {}
 
-    /** One side of a connection to remoting. */
+    /** One socket of a proxied connection, with the links that write to it and read from it. */
     record Side(Link in, Link out) implements Role {}
   }
 
-  /** What goes one way between two sockets. */
+  /** One direction of a proxied connection. */
   private static final class Link {
     final SocketChannel from;
     final SocketChannel to;
@@ -176,7 +178,7 @@ final class NodePort implements AutoCloseable {
       }
     } catch (IOException failed) {
       LOG.warn("event=accept-failed reason=\"{}\"", failed.getMessage());
-      // With no descriptors left it would fail again at once.
+      // Back off: if file descriptors are exhausted, a retry would fail immediately.
       LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
     }
   }
@@ -194,7 +196,7 @@ final class NodePort implements AutoCloseable {
     Consumer<Socket> other = others.get(buffer.get(0));
     if (other != null) {
       key.cancel();
-      selector.selectNow(); // only then the channel is free to block
+      selector.selectNow(); // Deregisters the channel, so that it can block.
       channel.configureBlocking(true);
       other.accept(channel.socket());
       return;
@@ -216,7 +218,7 @@ final class NodePort implements AutoCloseable {
     settle(outer);
   }
 
-  /** Copies what is there, as far as the other side takes it. */
+  /** Copies the available bytes, as far as the destination accepts them. */
   private void copy(Link link) throws IOException {
     if (link.left != null) {
       link.to.write(link.left);
@@ -244,7 +246,10 @@ final class NodePort implements AutoCloseable {
     }
   }
 
-  /** Waits for what each side can do next; ends the connection when both have ended. */
+  /**
+   * Updates the interest sets of both sockets, or closes them once both directions have reached
+   * EOF.
+   */
   private void settle(Role.Side side) {
     if (side.in().ended && side.out().ended) {
       close(side.in().from);
@@ -279,6 +284,6 @@ final class NodePort implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     selector.keys().forEach(key -> close(key.channel()));
-    close(selector); // only now the port is free
+    close(selector); // This releases the port.
   }
 }

@@ -20,19 +20,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Pekko's configuration for one node. A daemon has two actor systems: one holds the cluster and
- * nothing else, the other all that works. So being removed from the cluster restarts the first
- * alone, while books, bodies and the HTTP interface live on; and nothing that works can hold up a
- * heartbeat.
+ * Builds a node's Pekko configuration. A daemon has two actor systems: one only for the cluster,
+ * and one for everything else. Removal from the cluster therefore restarts only the first, while
+ * the job records, workloads and HTTP API stay up, and other work cannot delay heartbeats.
  */
 public final class PekkoConfig {
-  /** Name of every node's actor system of the cluster. */
+  /** The name of the cluster's actor system, which is the same on every node. */
   static final String CLUSTER_SYSTEM = "mosey";
 
-  /** Name of the actor system in which a node works. */
+  /** The name of the actor system that runs everything except the cluster. */
   public static final String WORK_SYSTEM = "node";
 
-  /** Taking in who joins waits for no news: only the first member looks, and finds it at hand. */
+  /**
+   * The maximum interval between leader actions, which admit joining nodes. They are cheap: only
+   * the leader runs them, on local state.
+   */
   private static final Duration LEADER_TICK_MOST = Duration.ofMillis(250);
 
   private static final String REMOTE_DISPATCHER = "pekko.remote.default-remote-dispatcher";
@@ -40,7 +42,10 @@ public final class PekkoConfig {
   private static final String SERIALIZERS = "pekko.actor.serializers";
   private static final String BINDINGS = "pekko.actor.serialization-bindings";
 
-  /** Of what no node sends or keeps. Pekko makes each that it is told of, at every start. */
+  /**
+   * Serializers for types that nodes never send or store. Pekko would instantiate each of them at
+   * every start.
+   */
   private static final Set<String> IDLE_SERIALIZERS =
       Set.of(
           "jackson-cbor",
@@ -56,7 +61,7 @@ public final class PekkoConfig {
           "reliable-delivery",
           "replicated-event-sourcing");
 
-  /** Of what passes between nodes: where there is no remoting, these have no use either. */
+  /** Serializers that only remoting needs. */
   private static final Set<String> REMOTE_SERIALIZERS =
       Set.of(
           "artery",
@@ -75,7 +80,7 @@ public final class PekkoConfig {
 
   private PekkoConfig() {}
 
-  /** For the actor system in which a node works; it has no remoting. */
+  /** Returns the configuration of the work actor system, which has no remoting. */
   public static Config work(NodeSettings settings) {
     return without(
         REMOTE_SERIALIZERS,
@@ -86,11 +91,10 @@ public final class PekkoConfig {
   }
 
   /**
-   * For the actor system of the cluster.
+   * Returns the configuration of the cluster's actor system.
    *
-   * @param settings of the node
-   * @param storeId identity of its books
-   * @param port between nodes, where {@link NodePort} listens
+   * @param storeId the id of the node's job records
+   * @param port the cluster port, on which {@link NodePort} listens
    */
   static Config cluster(NodeSettings settings, String storeId, int port) {
     Map<String, Object> own = new LinkedHashMap<>();
@@ -114,7 +118,7 @@ public final class PekkoConfig {
     own.put(
         "pekko.cluster.split-brain-resolver.stable-after", cluster.stableAfter().toMillis() + "ms");
     own.put("pekko.cluster.roles", roles(settings, storeId));
-    // What comes from the wire goes on in the thread that has read it.
+    // Process incoming data on the thread that read it.
     own.put("pekko.io.tcp.worker-dispatcher", REMOTE_DISPATCHER);
     own.put("pekko.io.tcp.management-dispatcher", REMOTE_DISPATCHER);
     Config config = ConfigFactory.empty();
@@ -133,7 +137,10 @@ public final class PekkoConfig {
             .resolve());
   }
 
-  /** Leaving their names out would not do: Pekko lays its defaults under whatever it is given. */
+  /**
+   * Replaces the serializers with stubs. Removing their entries would not work, because Pekko
+   * merges its defaults back in.
+   */
   private static Config without(Set<String> serializers, Config config) {
     ConfigObject named = config.getObject(SERIALIZERS);
     ConfigObject bound = config.getObject(BINDINGS);
@@ -149,7 +156,10 @@ public final class PekkoConfig {
     return config.withValue(SERIALIZERS, named).withValue(BINDINGS, bound);
   }
 
-  /** With these every member knows from the membership alone who is who, and has what. */
+  /**
+   * Encodes the node's name, store id and resources as Pekko roles, so that peers learn them from
+   * the membership alone.
+   */
   private static List<String> roles(NodeSettings settings, String storeId) {
     List<String> roles = new ArrayList<>(settings.roles());
     roles.add(NAME_ROLE + settings.name());
@@ -162,7 +172,7 @@ public final class PekkoConfig {
     return roles;
   }
 
-  /** What a member has for jobs that ask for it by name, by its roles. */
+  /** Decodes a member's named resources and labels from its roles. */
   static Resources hasIn(Set<String> roles) {
     Map<String, Double> has = new HashMap<>();
     for (String role : roles) {
@@ -174,12 +184,12 @@ public final class PekkoConfig {
     return Resources.of(has);
   }
 
-  /** The name that a member bears, by its roles; null when it is none of our nodes. */
+  /** Decodes a member's name from its roles. Returns null if it is not a Mosey node. */
   static String nameIn(Set<String> roles) {
     return valueIn(roles, NAME_ROLE);
   }
 
-  /** The identity of its books, by its roles. */
+  /** Decodes a member's store id from its roles. */
   static String storeIn(Set<String> roles) {
     return valueIn(roles, STORE_ROLE);
   }

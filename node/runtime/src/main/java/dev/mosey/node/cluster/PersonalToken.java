@@ -10,13 +10,15 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Says who somebody is, and until when; signed by the cluster, so that any node can check it and
- * none has to remember it. Its form is {@code mosey-user.CONTENT.SIGNATURE}, both in Base64.
+ * A time-limited token that identifies a user. It is signed with the cluster key, so any node can
+ * verify it without storing it. The format is {@code mosey-user.CONTENT.SIGNATURE}, with both parts
+ * in Base64.
  *
- * @param user their name
- * @param administrator whether they were one when it was made
- * @param until when it ends, in seconds since 1970
- * @param certificate SHA-256 of the cluster's certificate, by which tools know its nodes
+ * @param user the user name
+ * @param administrator true if the user was an administrator when the token was issued
+ * @param until the expiry time, in epoch seconds
+ * @param certificate the SHA-256 digest of the cluster's certificate, with which tools authenticate
+ *     nodes
  */
 public record PersonalToken(String user, boolean administrator, long until, String certificate) {
   private static final String MARK = "mosey-user.";
@@ -24,16 +26,17 @@ public record PersonalToken(String user, boolean administrator, long until, Stri
   private static final String METHOD = "HmacSHA256";
   private static final int LENGTH_MOST = 2_000;
 
-  /** The text that is shown to nodes, signed with what {@link #signingKey} has made. */
+  /** Returns the encoded token, signed with a key from {@link #signingKey}. */
   public String signed(byte[] signingKey) {
     String content = Base64.getUrlEncoder().withoutPadding().encodeToString(Json.bytes(this));
     return MARK + content + "." + signature(content, signingKey);
   }
 
   /**
-   * Who shows this; empty when it was not signed with this key, was changed since, or has ended.
+   * Verifies and decodes a token. Returns empty if the signature is invalid or the token has
+   * expired.
    *
-   * @param now in seconds since 1970
+   * @param now the current time, in epoch seconds
    */
   public static Optional<PersonalToken> read(String text, byte[] signingKey, long now) {
     int end = text.lastIndexOf('.');
@@ -50,7 +53,7 @@ public record PersonalToken(String user, boolean administrator, long until, Stri
         .filter(token -> now < token.until());
   }
 
-  /** The key for these tokens, from a secret that is used for other things too. */
+  /** Derives the token signing key from a secret that also has other uses. */
   public static byte[] signingKey(byte[] secret) {
     return mac(secret, PURPOSE);
   }

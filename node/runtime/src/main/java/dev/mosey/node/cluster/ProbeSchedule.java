@@ -10,15 +10,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Who is visited in a round. A visit that gets through costs both sides a handshake of TLS, and
- * nodes are often silent only because they are busy: if all visited all, they would stay so. So
- * there are few of those at a time. Trying a port that was closed costs next to nothing.
+ * Selects the nodes to probe in each round. A successful probe costs both sides a TLS handshake,
+ * and unresponsive nodes are often just overloaded, so few such probes run at once. Retrying a
+ * closed port is nearly free.
  */
 final class ProbeSchedule {
   private static final int COSTLY_MOST = 2;
   private static final int CHEAP_MOST = 32;
 
-  /** A way that was open is left alone for so many rounds. */
+  /** The number of rounds before an open route is probed again. */
   private static final int REST_ROUNDS = 2;
 
   private final Map<String, Last> last = new HashMap<>();
@@ -27,7 +27,9 @@ final class ProbeSchedule {
 
   private record Last(long round, boolean closed) {}
 
-  /** Which of these addresses to visit now; who has waited longest is first. */
+  /**
+   * Advances one round and returns the addresses to probe, preferring those probed least recently.
+   */
   List<String> next(Collection<String> wanted) {
     round++;
     last.keySet().retainAll(wanted);
@@ -54,7 +56,7 @@ final class ProbeSchedule {
     return last.getOrDefault(address, new Last(Long.MIN_VALUE, false));
   }
 
-  /** A visit is over; {@code closed} if the way there or back was. */
+  /** Records a finished probe. {@code closed} is true if either direction was blocked. */
   void ended(String address, boolean closed) {
     underWay.remove(address);
     last.put(address, new Last(round, closed));

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a hello to a node by a connection of its own, to the port between nodes. It is for those
- * that remoting does not bring together. Two clusters that removed each other hear nothing else of
- * one another: Pekko drops whatever comes from a removed node until one side has a new actor
- * system. And a firewall may block the port in one direction: who is visited tries the way back,
- * and takes the hello only if that is open, for else it could not join either.
+ * Delivers a hello over a direct connection to a node's cluster port, for nodes that Pekko remoting
+ * cannot reach. This covers two cases. Two clusters that removed each other have no other contact,
+ * because Pekko drops traffic from a removed node until one side restarts its actor system. Also, a
+ * firewall may block one direction, so the receiver tests the reverse route and accepts the hello
+ * only if that is open, as joining requires.
  */
 final class ReachabilityProbe {
-  /** First byte of such a connection. */
+  /** The first byte of a probe connection. */
   static final byte MARK = 'H';
 
   private static final Logger LOG = LoggerFactory.getLogger(ReachabilityProbe.class);
@@ -39,25 +39,28 @@ final class ReachabilityProbe {
   }
 
   /**
-   * What came of a visit.
+   * The result of a probe.
    *
-   * @param there why the other can't be reached, or null
-   * @param back why it can't reach this node, or null
-   * @param lives whether its HTTP interface takes connections, if it can't be reached
+   * @param there the error in reaching the peer, or null
+   * @param back the peer's error in reaching this node, or null
+   * @param lives true if the peer accepted a connection on its cluster port or, failing that, its
+   *     HTTP port
    */
   record Visit(String there, String back, boolean lives) {}
 
-  /** Told of every hello that is brought here, with the sender's HOST:PORT. */
+  /**
+   * Sets the listener that receives each hello delivered by a probe, with the sender's HOST:PORT.
+   */
   void onHello(BiConsumer<String, Envelope> listener) {
     hellos = listener;
   }
 
   /**
-   * Visits a node; blocks for some seconds at most.
+   * Probes a node, blocking for at most several seconds.
    *
-   * @param own HOST:PORT of this node
-   * @param address HOST:PORT of the other
-   * @param httpUrl of the other, or null when that is not known
+   * @param own this node's HOST:PORT
+   * @param address the peer's HOST:PORT
+   * @param httpUrl the peer's HTTP URL, or null if unknown
    */
   Visit visit(String own, Envelope hello, String address, String httpUrl) {
     try (Socket plain = new Socket()) {
@@ -79,13 +82,13 @@ final class ReachabilityProbe {
         return new Visit(null, back.isEmpty() ? null : back, true);
       }
     } catch (IOException notUnderstood) {
-      // A node of an earlier version, or one with another key: the way there is open.
+      // The peer runs an older version or has a different key, but the route to it is open.
       LOG.debug("event=visit-ended address={} reason=\"{}\"", address, notUnderstood.getMessage());
       return new Visit(null, null, true);
     }
   }
 
-  /** Takes a visitor in, whose first byte has been read; returns at once. */
+  /** Asynchronously handles an incoming probe whose marker byte has been read. */
   void serve(Socket visitor) {
     Thread.ofVirtual().name("node-visitor").start(() -> receive(visitor));
   }
@@ -113,7 +116,7 @@ final class ReachabilityProbe {
     }
   }
 
-  /** Why nobody can be reached there, or null. */
+  /** Tries to connect to the address, and returns the error message or null on success. */
   private static String blocked(String address) {
     try (Socket probe = new Socket()) {
       connect(probe, address);

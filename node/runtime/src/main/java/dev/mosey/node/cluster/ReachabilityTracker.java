@@ -14,15 +14,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The ways between this node and those that remoting does not bring together: has each of them
- * visited now and then, and knows which ways are blocked, as by a firewall. A plain object of one
- * actor.
+ * Periodically probes the nodes that Pekko remoting cannot reach, and tracks which routes are
+ * blocked, for example by a firewall. Confined to one actor.
  */
 final class ReachabilityTracker {
   private static final int CALLS_PER_ROUND = 5;
   private static final int ROUNDS_HEARD = 3;
 
-  /** One failure may be a node that is just starting. */
+  /** A single failure may only mean that the node is still starting. */
   private static final int FAILURES_LEAST = 2;
 
   private final MembershipDependencies wiring;
@@ -33,7 +32,7 @@ final class ReachabilityTracker {
   private final ProbeSchedule turns = new ProbeSchedule();
   private long calls;
 
-  /** What came of a visit to whom, at HOST:PORT. */
+  /** The result of probing a peer at HOST:PORT. */
   record Visited(String who, String address, ReachabilityProbe.Visit visit) {}
 
   private record Blocked(Visited last, int times) {}
@@ -41,9 +40,9 @@ final class ReachabilityTracker {
   private record Heard(NodeName name, long round) {}
 
   /**
-   * Knows nothing yet.
+   * Creates a tracker.
    *
-   * @param told of what came of each visit, by another thread
+   * @param told receives the outcome of each probe, on another thread
    */
   ReachabilityTracker(MembershipDependencies wiring, String ownAddress, Consumer<Visited> told) {
     this.wiring = wiring;
@@ -52,13 +51,13 @@ final class ReachabilityTracker {
   }
 
   /**
-   * To be called with each knock. Every fifth time those are visited, and whoever has been heard
-   * lately, each in its turn.
+   * Called on every membership tick. Every fifth call probes a selection of the given nodes and of
+   * the non-members recently heard from.
    *
-   * @param silent whom remoting does not reach, with names where they are known, by HOST:PORT
-   * @param hello what to bring
-   * @param httpUrl of a node, or null
-   * @return whether the {@link #notes} have changed
+   * @param silent the nodes that remoting cannot reach, by HOST:PORT, with null for an unknown name
+   * @param hello builds the hello for a node
+   * @param httpUrl returns a node's HTTP URL, or null
+   * @return true if the {@link #notes} have changed
    */
   boolean visit(
       Map<String, NodeName> silent,
@@ -78,7 +77,7 @@ final class ReachabilityTracker {
     return changed;
   }
 
-  /** Visits one; returns at once. */
+  /** Starts a probe without waiting for its result. */
   void bring(NodeName name, String address, Hello hello, String httpUrl) {
     Envelope letter = new Envelope(wiring.self(), name, hello);
     Runnable visit =
@@ -95,12 +94,11 @@ final class ReachabilityTracker {
     return calls / CALLS_PER_ROUND;
   }
 
-  /** Whoever is at HOST:PORT has spoken to this node, and is no member. */
+  /** Records that a non-member at HOST:PORT has contacted this node. */
   void heard(NodeName name, String address) {
     heard.put(address, new Heard(name, round()));
   }
 
-  /** Takes note of what came of a visit. */
   void judge(Visited visited) {
     String address = visited.address();
     ReachabilityProbe.Visit visit = visited.visit();
@@ -108,7 +106,7 @@ final class ReachabilityTracker {
     boolean open = visit.there() == null && visit.back() == null;
     turns.ended(address, !open);
     if (open || !lives) {
-      // Who gives no sign of life is off, as far as anybody can tell from here.
+      // A node with no sign of life is assumed to be down rather than firewalled.
       blocked.remove(address);
     } else {
       Blocked before = blocked.get(address);
@@ -116,7 +114,7 @@ final class ReachabilityTracker {
     }
   }
 
-  /** One line for each way that is blocked, and what opens it. */
+  /** Returns one user-facing reason for each blocked route. */
   List<Reason> notes() {
     List<Reason> notes = new ArrayList<>();
     for (Blocked each : blocked.values()) {

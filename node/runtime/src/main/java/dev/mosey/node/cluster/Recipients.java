@@ -21,13 +21,13 @@ import dev.mosey.protocol.wire.WireMessage;
 import java.util.function.Consumer;
 
 /**
- * Who on this node gets what arrives. Each must return at once and may be called by any thread.
+ * The local handlers of incoming messages. They may be called from any thread and must not block.
  *
- * @param home the books of this node
- * @param host what runs here
- * @param scheduler takes invitations, and the enquiries that ask for them
- * @param load takes gossip
- * @param gateway takes calls of other nodes and their answers
+ * @param home receives reports and output
+ * @param host receives orders, output acknowledgements and migration messages
+ * @param scheduler receives capacity offers and requests for them
+ * @param load receives gossip
+ * @param gateway receives API calls from other nodes, and their responses
  */
 public record Recipients(
     Consumer<Envelope> home,
@@ -36,7 +36,7 @@ public record Recipients(
     Consumer<Envelope> load,
     Consumer<Envelope> gateway) {
 
-  /** Who gets a message of this type; hellos and parts are taken at the door. */
+  /** Returns the handler for a message. The transport handles hellos and fragments itself. */
   Consumer<Envelope> of(WireMessage message) {
     return switch (message) {
       case Report report -> home;

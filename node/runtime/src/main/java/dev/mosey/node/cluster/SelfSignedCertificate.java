@@ -12,8 +12,8 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 
 /**
- * A certificate for a key pair, signed by itself (RFC 5280). Written byte by byte, for the JDK has
- * no public way to make one, and its keytool is one more JVM to wait for at a node's first start.
+ * Builds a self-signed X.509 certificate (RFC 5280). It encodes the DER directly, because the JDK
+ * has no public API for this and running keytool would slow down a node's first start.
  */
 final class SelfSignedCertificate {
   private static final int INTEGER = 0x02;
@@ -33,18 +33,18 @@ final class SelfSignedCertificate {
 
   private static final int SERIAL_BITS = 63;
 
-  /** From this year on a time has four digits for the year. */
+  /** From this year on, times are encoded with a four-digit year. */
   private static final int LONG_YEARS = 2050;
 
   private SelfSignedCertificate() {}
 
   /**
-   * Makes one.
+   * Returns the DER encoding of a new certificate.
    *
-   * @param pair an elliptic-curve key and its public half
-   * @param name of whom it belongs to
-   * @param from the second from which on it is valid
-   * @param until the last second
+   * @param pair an elliptic-curve key pair
+   * @param name the common name of the subject and issuer
+   * @param from the first second of validity
+   * @param until the last second of validity
    */
   static byte[] certificate(KeyPair pair, String name, Instant from, Instant until)
       throws GeneralSecurityException {
@@ -85,7 +85,7 @@ final class SelfSignedCertificate {
     return der(isLong ? LONG_TIME : SHORT_TIME, text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** A value of this type, its length in front. */
+  /** Encodes a DER value: the tag, the length and the concatenated parts. */
   private static byte[] der(int type, byte[]... parts) {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     for (byte[] part : parts) {

@@ -3,11 +3,11 @@ package dev.mosey.node.cluster;
 import dev.mosey.protocol.wire.Envelope;
 
 /**
- * An {@link Envelope} as it crosses the network. It is serialized by its sender's thread, so that
- * the bound on its size is kept there.
+ * An encoded {@link Envelope}. The sender's thread serializes it, so that the size limit is
+ * enforced before the message reaches Pekko.
  *
- * @param name logical name and version of the message, for instance {@code report/1}
- * @param sender HOST:PORT between nodes of the sender
- * @param bytes the envelope
+ * @param name the message's logical name and version, such as {@code report/1}
+ * @param sender the sender's cluster address, as HOST:PORT
+ * @param bytes the encoded envelope
  */
 public record SerializedEnvelope(String name, String sender, byte[] bytes) {}

@@ -5,13 +5,14 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.wire.WireMessage;
 
 /**
- * Sends to other nodes by name. Never blocks, never throws for a node that is away: what can't be
- * delivered is lost, and repaired by the protocol's next exchange. Safe to use from every thread.
+ * Sends messages to nodes by name. Never blocks, and never throws because a node is unreachable: an
+ * undeliverable message is dropped, and the protocol's next exchange recovers from the loss.
+ * Thread-safe.
  */
 public interface Transport {
-  /** This node in its present session. */
+  /** Returns this node's name and current session. */
   HostId self();
 
-  /** Sends at most once; to this node's own name it is delivered here. */
+  /** Sends a message with at-most-once delivery. A message to this node is delivered locally. */
   void send(NodeName to, WireMessage message);
 }

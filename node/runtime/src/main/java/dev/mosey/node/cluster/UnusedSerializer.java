@@ -4,11 +4,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.serialization.JSerializer;
 
 /**
- * Takes the place of a serializer that no node uses. Pekko makes each that its own defaults name,
- * and checks that none is missing; the real ones would load a thousand classes at every start.
+ * A stub for the serializers that nodes never use. Pekko requires and instantiates every serializer
+ * in its default configuration, and the real ones would load a thousand classes at each start.
  */
 public final class UnusedSerializer extends JSerializer {
-  /** Each must have another number. Far above those of Pekko, and below ours. */
+  /** Each instance needs a unique identifier. The range starts far above Pekko's own. */
   private static final AtomicInteger LAST = new AtomicInteger(1 << 20);
 
   private final int identifier = LAST.incrementAndGet();

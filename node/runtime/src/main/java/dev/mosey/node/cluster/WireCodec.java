@@ -10,18 +10,17 @@ import dev.mosey.protocol.wire.Envelope;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Envelopes as bytes: CBOR, by the rules of {@link Json}. Safe for use by several threads. */
+/** Encodes and decodes envelopes as CBOR, with the mapping rules of {@link Json}. Thread-safe. */
 public final class WireCodec {
   private static final ObjectMapper MAPPER =
       Json.mapper(new CBORFactory())
-          // A newer version's order or message becomes null: left out, or dropped.
+          // Unknown order and message types from newer versions decode as null and are dropped.
           .configure(DeserializationFeature.FAIL_ON_INVALID_SUBTYPE, false);
   private static final ObjectWriter WRITER = MAPPER.writerFor(Envelope.class);
   private static final ObjectReader READER = MAPPER.readerFor(Envelope.class);
 
   private WireCodec() {}
 
-  /** The bytes of an envelope. */
   public static byte[] encode(Envelope envelope) {
     try {
       return WRITER.writeValueAsBytes(envelope);
@@ -31,9 +30,9 @@ public final class WireCodec {
   }
 
   /**
-   * The opposite of {@link #encode}.
+   * Decodes an envelope.
    *
-   * @throws IOException when the bytes are no envelope, or hold a message that this version does
+   * @throws IOException if the bytes are malformed or contain a message type that this version does
    *     not know
    */
   public static Envelope decode(byte[] bytes) throws IOException {

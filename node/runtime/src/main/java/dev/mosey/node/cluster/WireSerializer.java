@@ -6,8 +6,9 @@ import java.util.Arrays;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Letters for Pekko's remoting. The manifest is the logical name of the message, never that of a
- * class. Bytes: length of the sender's address (one byte), that address, the envelope.
+ * The Pekko remoting serializer for envelopes. The manifest is the message's logical name, never a
+ * class name. The payload is the length of the sender's address (one byte), that address, and the
+ * encoded envelope.
  */
 public final class WireSerializer extends SerializerWithStringManifest {
   private static final int IDENTIFIER = 17_355;

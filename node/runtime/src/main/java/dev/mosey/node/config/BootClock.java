@@ -11,9 +11,9 @@ import java.lang.invoke.MethodHandle;
 import java.util.function.LongSupplier;
 
 /**
- * Time that only goes forward and runs on while the machine sleeps: what leases are counted on. Its
- * origin is the machine's boot, so readings of different programs on one machine compare, and those
- * of two machines do not.
+ * A monotonic clock that keeps running while the machine is suspended. Leases are measured with
+ * this clock. Its origin is the machine's boot, so readings are comparable between processes on one
+ * machine, but not between machines.
  */
 @FunctionalInterface
 public interface BootClock {
@@ -21,15 +21,18 @@ public interface BootClock {
   long millis();
 
   /**
-   * The kernel's {@code CLOCK_BOOTTIME}. {@link System#nanoTime} is no substitute: on Linux it
-   * stands still in suspend, and a guest would outlive its lease by as long as the lid was shut.
-   * Where native calls are not allowed it is all there is, and is used.
+   * Returns the kernel's {@code CLOCK_BOOTTIME}. On Linux, {@link System#nanoTime} stops during
+   * suspend, so a guest would outlive its lease by the length of the suspend. It is used only as a
+   * fallback where native calls are not allowed.
    */
   static BootClock system() {
     return SystemBootClock.INSTANCE;
   }
 
-  /** Finds the C function once; a call takes well under a microsecond. */
+  /**
+   * Calls {@code clock_gettime} through a handle that is looked up once. A call takes well under a
+   * microsecond.
+   */
   final class SystemBootClock {
     private static final int CLOCK_BOOTTIME = 7;
     private static final MemoryLayout TIMESPEC =

@@ -7,19 +7,17 @@ import java.time.Duration;
 import java.util.HexFormat;
 
 /**
- * How this node finds the others and notices that one is gone. See {@code mosd.cluster} in {@code
+ * Settings for node discovery and failure detection. See {@code mosd.cluster} in {@code
  * reference.conf}.
  *
- * @param heartbeatInterval between two signs of life
- * @param heartbeatPause silence that is still taken for life
- * @param stableAfter how long the membership must have been quiet before the unreachable are
- *     removed
- * @param gossipInterval between two rounds of the membership's own gossip
- * @param knockInterval between two knocks at nodes that may know a cluster
- * @param joinPatience how long to wait for a cluster that said yes to take this node in, before
- *     asking again
- * @param messageBytes largest message between nodes
- * @param shared whether several people share the cluster: {@code mosd.users.shared}
+ * @param heartbeatInterval the time between heartbeats
+ * @param heartbeatPause the longest gap in heartbeats that does not count as a failure
+ * @param stableAfter how long the membership must be unchanged before unreachable nodes are removed
+ * @param gossipInterval the time between rounds of membership gossip
+ * @param knockInterval the time between discovery probes to nodes that may belong to a cluster
+ * @param joinPatience how long to wait for an accepted join to complete before trying again
+ * @param messageBytes the maximum size of a message between nodes
+ * @param shared whether this is a multi-user cluster ({@code mosd.users.shared})
  */
 public record ClusterSettings(
     Duration heartbeatInterval,
@@ -30,7 +28,7 @@ public record ClusterSettings(
     Duration joinPatience,
     int messageBytes,
     boolean shared) {
-  /** What the digest of a shared cluster begins with. */
+  /** The prefix of the digest of a multi-user cluster. */
   public static final String SHARED = "shared-";
 
   private static final int MESSAGE_LEAST = 4 * 1024;
@@ -61,9 +59,9 @@ public record ClusterSettings(
   }
 
   /**
-   * A digest of the settings in which all members must agree: who is thought dead, when it is
-   * removed, how large a message may be, and whether programs run as who submitted them. A node
-   * with another digest is not let in.
+   * Returns a digest of the settings on which all members must agree: failure detection, removal of
+   * unreachable nodes, maximum message size and multi-user mode. A node with a different digest
+   * cannot join.
    */
   public String digest() {
     String agreed =

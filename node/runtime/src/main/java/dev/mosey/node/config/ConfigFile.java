@@ -18,18 +18,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A configuration file as somebody saved it, and what it includes, which is read likewise. */
+/** Reads a configuration file and its includes, decoding each file with {@link SavedText}. */
 final class ConfigFile {
   private static final int DEPTH_MOST = 20;
 
   private ConfigFile() {}
 
   /**
-   * Reads it; nothing is resolved yet.
+   * Parses the file without resolving substitutions.
    *
-   * @throws ConfigException when it is not well formed; its cause is a {@link NotText} when the
-   *     file is no text, and its message the file's name then
-   * @throws IOException when it can't be read
+   * @throws ConfigException if the file is malformed; if it is not text, the cause is a {@link
+   *     NotText} and the message is the file name
+   * @throws IOException if the file cannot be read
    */
   static Config read(Path file) throws IOException {
     return read(file, 0);
@@ -60,7 +60,10 @@ final class ConfigFile {
     return name.endsWith(".properties") ? ConfigSyntax.PROPERTIES : ConfigSyntax.CONF;
   }
 
-  /** What is not found is the library's to judge: it may be left out, or be no file. */
+  /**
+   * Reads included files. An include that is not found is passed to the library's includer, because
+   * it may be optional or may not refer to a file.
+   */
   private record Includer(Path directory, int depth, ConfigIncluder others)
       implements ConfigIncluder, ConfigIncluderFile {
     @Override
@@ -83,7 +86,10 @@ final class ConfigFile {
           : files.includeFile(context, named);
     }
 
-    /** A name may be without its end; null when there is no such file. */
+    /**
+     * Reads the path with and without each known extension and merges the results. Returns null if
+     * no such file exists.
+     */
     private ConfigObject found(Path named) {
       Config found = null;
       for (String end : List.of("", ".conf", ".json", ".properties")) {

@@ -5,22 +5,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gathers whatever is wrong with the settings, so that a user hears of all of it at once. Not safe
- * for use by several threads.
+ * Collects configuration errors and warnings, so that all of them can be reported at once. Not
+ * thread-safe.
  */
 public final class ConfigProblems {
   private final List<Problem> refusals = new ArrayList<>();
   private final List<Problem> warnings = new ArrayList<>();
 
   /**
-   * One thing that is wrong.
+   * An error or warning.
    *
-   * @param what a line that says where and what
-   * @param hint what to do about it, or null
+   * @param what one line with the location and the problem
+   * @param hint how to fix the problem, or null
    */
   public record Problem(String what, String hint) {}
 
-  /** The settings can't be used because of this; said once, however many settings take it over. */
+  /**
+   * Records an error that makes the settings unusable. Duplicates are dropped, because several
+   * settings may inherit the same bad value.
+   */
   public void refuse(String what, String hint) {
     Problem problem = new Problem(what, hint);
     if (!refusals.contains(problem)) {
@@ -28,23 +31,22 @@ public final class ConfigProblems {
     }
   }
 
-  /** The settings can be used, but the user should know this. */
+  /** Records a problem that does not prevent the settings from being used. */
   public void warn(String what, String hint) {
     warnings.add(new Problem(what, hint));
   }
 
-  /** What forbids to go on, in the order found. */
+  /** Returns the errors in the order in which they were found. */
   public List<Problem> refusals() {
     return List.copyOf(refusals);
   }
 
-  /** What the user should know. */
   public List<Problem> warnings() {
     return List.copyOf(warnings);
   }
 
   /**
-   * Where a value was written: {@code FILE:LINE}, a flag, an environment variable, or {@code
+   * Describes where a value was set: {@code FILE:LINE}, a flag, an environment variable, or {@code
    * default}.
    */
   static String place(ConfigOrigin origin) {
@@ -56,7 +58,7 @@ public final class ConfigProblems {
     return origin.lineNumber() > 0 ? file.replace(line, "") + line.replace(" ", "") : file;
   }
 
-  /** Whether a value stands in one of the files of defaults. */
+  /** Returns true if the value comes from a {@code reference.conf} file. */
   static boolean isDefault(ConfigOrigin origin) {
     return origin.description().contains("reference.conf");
   }

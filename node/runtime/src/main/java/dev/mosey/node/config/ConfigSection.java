@@ -20,12 +20,12 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Reads one section of the settings, for instance {@code mosd.cluster}. A value of the wrong type
- * or out of its range is reported to the {@link ConfigProblems}, and the default stands in, so that
- * reading goes on and finds the next one. Every key must have a default in {@code reference.conf}.
+ * Reads one section of the settings, for example {@code mosd.cluster}. A value that has the wrong
+ * type or is out of range is reported to {@link ConfigProblems} and replaced by its default, so
+ * that further errors can be found. Every key must have a default in {@code reference.conf}.
  */
 public final class ConfigSection {
-  /** The value of a key for "this node finds out by itself". */
+  /** The value that tells the node to determine a setting automatically. */
   public static final String AUTO = "auto";
 
   private static final Map<String, Integer> SECONDS = Map.of("s", 1000);
@@ -45,8 +45,8 @@ public final class ConfigSection {
   }
 
   /**
-   * The section {@code mosd} of these settings over the shipped defaults; what is wrong goes to
-   * {@code problems}.
+   * Returns the {@code mosd} section of the given settings, merged with the defaults. Errors are
+   * reported to {@code problems}.
    */
   public static ConfigSection of(Config given, ConfigProblems problems) {
     Config defaults = ConfigFactory.defaultReference();
@@ -54,9 +54,9 @@ public final class ConfigSection {
   }
 
   /**
-   * Reads from settings that nobody waits to hear of.
+   * Reads settings for a caller that does not collect problems.
    *
-   * @throws IllegalArgumentException with one line that names every problem
+   * @throws IllegalArgumentException with a one-line message that lists every error
    */
   public static <T> T checked(Config given, Function<ConfigSection, T> reader) {
     ConfigProblems problems = new ConfigProblems();
@@ -68,15 +68,14 @@ public final class ConfigSection {
     return read;
   }
 
-  /** A section in this one. */
   public ConfigSection in(String name) {
     return new ConfigSection(path + "." + name, config, defaults, problems);
   }
 
   /**
-   * The sections of single users, by name: {@code users.ann { cores = 64 }}.
+   * Returns the per-user subsections by name, as in {@code users.ann { cores = 64 }}.
    *
-   * @param usual the section beside it that has what one of them leaves out
+   * @param usual the sibling section that supplies the values that a subsection omits
    */
   public Map<String, ConfigSection> named(String key, String usual) {
     if (!(config.getValue(at(key)) instanceof ConfigObject all)) {
@@ -119,17 +118,17 @@ public final class ConfigSection {
     return new TreeSet<>(names);
   }
 
-  /** Text; never null, possibly empty. */
+  /** Reads a string, which may be empty but is never null. */
   public String text(String key) {
     return read(key, from -> from.getString(at(key)), value -> null, "a string");
   }
 
-  /** Whether something is on: {@code on, off, true, false, yes, no}. */
+  /** Reads a boolean: {@code on, off, true, false, yes, no}. */
   public boolean flag(String key) {
     return read(key, from -> from.getBoolean(at(key)), value -> null, "on or off");
   }
 
-  /** A whole number between {@code least} and {@code most}, both inclusive. */
+  /** Reads an integer between {@code least} and {@code most}, inclusive. */
   public int whole(String key, int least, int most) {
     return read(
         key,
@@ -138,7 +137,7 @@ public final class ConfigSection {
         "a whole number");
   }
 
-  /** A number between {@code least} and {@code most}, both inclusive. */
+  /** Reads a number between {@code least} and {@code most}, inclusive. */
   public double number(String key, double least, double most) {
     return read(
         key,
@@ -147,7 +146,9 @@ public final class ConfigSection {
         "a number");
   }
 
-  /** A length of time ({@code 500ms}, {@code 10s}, {@code 5m}) within these bounds, inclusive. */
+  /**
+   * Reads a duration ({@code 500ms}, {@code 10s}, {@code 5m}) within the given bounds, inclusive.
+   */
   public Duration duration(String key, Duration least, Duration most) {
     Duration read = durationAsWritten(key, least, most);
     doubt(key, read.toMillis(), "ms", () -> defaults.getDuration(at(key)).toMillis(), SECONDS);
@@ -169,7 +170,7 @@ public final class ConfigSection {
         "a duration such as 500ms, 10s or 5m");
   }
 
-  /** A size in bytes ({@code 64K}, {@code 2G}) within these bounds, inclusive. */
+  /** Reads a size in bytes ({@code 64K}, {@code 2G}) within the given bounds, inclusive. */
   public long bytes(String key, long least, long most) {
     long read = bytesAsWritten(key, least, most);
     doubt(key, read, "B", () -> defaults.getBytes(at(key)), SIZES);
@@ -177,12 +178,13 @@ public final class ConfigSection {
   }
 
   /**
-   * Warns of a number without a unit that would come far nearer to the default with one: {@code 90}
-   * for a time of a minute is hardly meant as milliseconds. It stays what it has always been.
+   * Warns about a number without a unit if adding a unit would bring it closer to the default. For
+   * example, {@code 90} probably does not mean milliseconds when the default is one minute. The
+   * parsed value is not changed.
    *
-   * @param read what it is taken for
+   * @param read the parsed value
    * @param usual the default, in the same unit
-   * @param units those in which it may be meant, by what they are worth
+   * @param units the candidate units and their multipliers
    */
   private void doubt(
       String key, long read, String unit, LongSupplier usual, Map<String, Integer> units) {
@@ -218,7 +220,9 @@ public final class ConfigSection {
     }
   }
 
-  /** What is added to a refusal where the lack of a unit may be its cause. */
+  /**
+   * Returns a suffix for an error message if the value has no unit, and otherwise an empty string.
+   */
   private String alone(String key, String unit) {
     String written = String.valueOf(config.getValue(at(key)).unwrapped()).strip();
     return written.matches("[1-9]\\d*") ? " (a number without a unit means " + unit + ")" : "";
@@ -235,14 +239,17 @@ public final class ConfigSection {
         "a size such as 64K, 512M or 2G");
   }
 
-  /** A list of texts; a text with commas is taken as one, as environment variables have it. */
+  /**
+   * Reads a list of strings. A comma-separated string, as used in environment variables, is also
+   * accepted.
+   */
   public List<String> list(String key) {
     return read(key, from -> texts(from.getValue(at(key))), value -> null, "a list");
   }
 
   /**
-   * Amounts by name, not negative; {@code gpu=2,licence=1} is taken as well, as environment
-   * variables and flags have it.
+   * Reads non-negative amounts by name. The form {@code gpu=2,licence=1}, as used in environment
+   * variables and flags, is also accepted.
    */
   public Map<String, Double> amounts(String key) {
     return read(
@@ -255,19 +262,22 @@ public final class ConfigSection {
         "named amounts such as gpu = 2 or fpga.devices = [/dev/fpga0]");
   }
 
-  /** Those of the {@link #amounts} that name each piece: {@code fpga.devices = [/dev/fpga0]}. */
+  /**
+   * Returns the {@link #amounts} that list individual devices, as in {@code fpga.devices =
+   * [/dev/fpga0]}.
+   */
   public Map<String, List<String>> devices(String key) {
     try {
       return devices(config.getValue(at(key)));
     } catch (IllegalArgumentException refused) {
-      return Map.of(); // as the amounts are
+      return Map.of(); // The error is reported when the amounts are read.
     }
   }
 
   /**
-   * What this text means.
+   * Reads a string and parses it. Records an error and returns null if parsing fails.
    *
-   * @param meaning throws an IllegalArgumentException whose message is a sentence for the user
+   * @param meaning throws an IllegalArgumentException with a user-facing message for invalid input
    */
   public <T> T parsed(String key, Function<String, T> meaning) {
     String text = text(key);
@@ -279,23 +289,26 @@ public final class ConfigSection {
     }
   }
 
-  /** Whether the user left it to this node: the value is {@value #AUTO}. */
+  /** Returns true if the value is {@value #AUTO}. */
   public boolean isAuto(String key) {
     ConfigValue value = config.getValue(at(key));
     return AUTO.equals(value.unwrapped());
   }
 
-  /** A default may be {@value #AUTO}: what a refused value is replaced by is never used. */
+  /**
+   * Returns true when reading a default of {@value #AUTO}. Any number can stand in for such a
+   * default, because the replacement of an invalid value is never used.
+   */
   private boolean isAutoIn(Config from, String key) {
     return from == defaults && AUTO.equals(from.getValue(at(key)).unwrapped());
   }
 
-  /** Whether somebody set it, be it to the default. */
+  /** Returns true if the key was set explicitly, even to its default value. */
   public boolean isSet(String key) {
     return !ConfigProblems.isDefault(config.getValue(at(key)).origin());
   }
 
-  /** Reports something about a key, with the place where it was set. */
+  /** Records an error, prefixed with the location where the key was set. */
   public void refuse(String key, String what, String hint) {
     problems.refuse(where(key) + what, hint);
   }
@@ -347,7 +360,7 @@ public final class ConfigSection {
     if (value instanceof ConfigList list) {
       for (ConfigValue each : list) {
         if (each.unwrapped() == null || each instanceof ConfigObject) {
-          throw new IllegalArgumentException("not a text");
+          throw new IllegalArgumentException("not a string");
         }
         texts.add(String.valueOf(each.unwrapped()));
       }

@@ -15,9 +15,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The text of a configuration file, changed key by key: what else is in it stays as it was typed,
- * comments and order too. A key that it does not have yet is added at its end, with what {@code
- * reference.conf} says of it.
+ * Sets keys in the text of a configuration file while preserving everything else, including
+ * comments and order. A new key is appended together with its comment from {@code reference.conf}.
  */
 public final class ConfigText {
   private static final String HEAD =
@@ -28,7 +27,7 @@ public final class ConfigText {
       # --config or set MOSD_CONFIG.
       """;
 
-  /** Texts that mean the same without quotes. */
+  /** Matches values that need no quotes. */
   private static final Pattern PLAIN =
       Pattern.compile("(?!(?:null|true|false)$)[A-Za-z][A-Za-z0-9_-]*|0|[1-9][0-9]{0,8}");
 
@@ -37,13 +36,13 @@ public final class ConfigText {
   private ConfigText() {}
 
   /**
-   * The text with these keys set.
+   * Returns the text with the given keys set.
    *
-   * @param text of the file; empty when there is none yet
-   * @param values by key ({@code mosd.seed}), each a text or a list of texts
-   * @throws ConfigException when the text is not well formed
-   * @throws IllegalArgumentException with a sentence for the user when a key can't be set in it,
-   *     because something else in the file takes it back
+   * @param text the file's content, or empty if the file does not exist yet
+   * @param values a string or a list of strings for each key, such as {@code mosd.seed}
+   * @throws ConfigException if the text is malformed
+   * @throws IllegalArgumentException with a user-facing message if another entry in the file
+   *     overrides one of the keys
    */
   public static String with(String text, Map<String, Object> values) {
     String changed = text.isBlank() ? HEAD : text;
@@ -68,7 +67,7 @@ public final class ConfigText {
     return changed;
   }
 
-  /** Replaced where it stands, or null when it does not stand there. */
+  /** Returns the text with the key's value replaced, or null if the key is absent. */
   private static String inPlace(String text, String key, String value) {
     ConfigDocument document = ConfigDocumentFactory.parseString(text);
     return document.hasPath(key) ? document.withValueText(key, value).render() : null;
@@ -95,7 +94,8 @@ public final class ConfigText {
       ConfigDocumentFactory.parseString(longer.toString());
       return longer.toString();
     } catch (ConfigException closedByABrace) {
-      // The whole file is one { ... }: then it goes inside, where no comment can be added.
+      // The whole file is enclosed in braces. Insert the key inside them, where no comment can be
+      // added.
       return ConfigDocumentFactory.parseString(text).withValueText(key, value).render();
     }
   }

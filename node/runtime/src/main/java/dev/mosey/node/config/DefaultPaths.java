@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 
-/** Where a user's things are by default, from his environment and this machine. */
+/** Derives the default directories and node name from the environment and the machine. */
 final class DefaultPaths {
   private final Map<String, String> environment;
 
@@ -15,7 +15,7 @@ final class DefaultPaths {
     this.environment = environment;
   }
 
-  /** Host name up to its first dot, in lower case. */
+  /** Returns the host name up to its first dot, in lower case. */
   String shortHostName() {
     String name = environment.getOrDefault("HOSTNAME", "");
     try {
@@ -32,7 +32,7 @@ final class DefaultPaths {
     return base("XDG_STATE_HOME", ".local/state").resolve("mosey").resolve(node);
   }
 
-  /** The tools look in {@code MOSEY_KEY_DIR} too: a user sets it once for both. */
+  /** Honors {@code MOSEY_KEY_DIR}, as the tools do, so that one variable configures both. */
   Path keyDirectory() {
     String set = environment.getOrDefault("MOSEY_KEY_DIR", "");
     return set.isEmpty() ? base("XDG_CONFIG_HOME", ".config").resolve("mosey") : absolute(set);
@@ -48,13 +48,13 @@ final class DefaultPaths {
 
   private Path base(String variable, String belowHome) {
     String set = environment.getOrDefault(variable, "");
-    // The XDG specification wants relative values ignored.
+    // The XDG specification requires relative paths to be ignored.
     return set.startsWith("/") ? Path.of(set) : home().resolve(belowHome);
   }
 
   private Path home() {
     String set = environment.getOrDefault("HOME", "");
-    // Java's word for a user whom the machine does not know is a question mark.
+    // Java sets user.home to "?" for a user without a passwd entry.
     Path home = Path.of(set.isEmpty() ? System.getProperty("user.home") : set);
     if (!home.isAbsolute()) {
       throw new IllegalArgumentException(

@@ -3,24 +3,25 @@ package dev.mosey.node.config;
 import java.time.Duration;
 
 /**
- * The bounds of a home. See {@code mosd.home} in {@code reference.conf}.
+ * Limits and timeouts of a home. See {@code mosd.home} in {@code reference.conf}.
  *
- * @param pendingMax commands that may wait for the next write; beyond it the answer is "busy"
- * @param batchMax commands in one journal record
- * @param snapshotRecords records between two snapshots
- * @param snapshotEvents events after which a snapshot is taken even if the records are fewer
- * @param tick how often lapses, begin times and repeats are looked after
- * @param reopenLeast wait before the books are opened again after a failed write
- * @param reopenMost the same at most, when it keeps failing
- * @param lagMax ended tasks that may wait to be written to the history
- * @param headsMax tasks of which the scheduler is told
- * @param pageMax items that one read may list
- * @param outputPendingMax bytes of output that may wait to be written
- * @param withheldMax how long the report of an end may wait for its output before the rest of the
- *     report is read without it
- * @param sweepAfter how long blobs that no job names yet are kept
- * @param filesKept how long files that were left behind wait for whoever fetches them
- * @param notices how those are told who are to be told of a job's end
+ * @param pendingMax how many commands may wait for the next write before the home replies "busy"
+ * @param batchMax the maximum number of commands in one journal record
+ * @param snapshotRecords the number of records between snapshots
+ * @param snapshotEvents the number of events that triggers a snapshot regardless of the record
+ *     count
+ * @param tick how often lease expiry, begin times and retries are checked
+ * @param reopenLeast the initial backoff before the job records are reopened after a failed write
+ * @param reopenMost the maximum of that backoff
+ * @param lagMax how many finished tasks may wait to be written to the history
+ * @param headsMax the maximum number of queue heads passed to the scheduler
+ * @param pageMax the maximum number of items in one query result
+ * @param outputPendingMax how many bytes of output may wait to be written
+ * @param withheldMax how long a reported exit may wait for the task's output before the rest of the
+ *     report is processed without that exit
+ * @param sweepAfter how long to keep blobs that no job references yet
+ * @param filesKept how long result files are kept for download
+ * @param notices the settings for job completion notifications
  */
 public record HomeSettings(
     int pendingMax,
@@ -41,12 +42,12 @@ public record HomeSettings(
   private static final int MANY = 10_000_000;
 
   /**
-   * How those are told who are to be told of a job's end: {@code mosd.home.notify}.
+   * Settings for job completion notifications ({@code mosd.home.notify}).
    *
-   * @param timeout how long one attempt may take
-   * @param attempts how often it is tried
-   * @param pause between the first two attempts; each further one is longer by as much
-   * @param atOnce how many are told at once; further ones wait
+   * @param timeout the time limit for one attempt
+   * @param attempts the maximum number of attempts
+   * @param pause the delay after the first attempt; later delays grow linearly
+   * @param atOnce the maximum number of concurrent notifications; the rest are queued
    */
   public record Notices(Duration timeout, int attempts, Duration pause, int atOnce) {
     static Notices read(ConfigSection section) {

@@ -12,13 +12,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * What this machine offers.
+ * The capacity, resources and labels of this machine.
  *
- * @param slots how many processes run here at most; empty: one for each core
- * @param speed relative to the standard core; empty: measured at the first start
- * @param resources amounts by name, beside cores and memory
- * @param labels words that a job may ask for
- * @param devices those resources that are handed out by the piece, each piece by its name
+ * @param slots the maximum number of running tasks; empty means one per core
+ * @param speed the speed relative to the standard core; empty means measured at the first start
+ * @param resources named resources other than cores and memory
+ * @param labels the labels that a job can require
+ * @param devices the device names of each resource that is allocated device by device
  */
 public record MachineSettings(
     OptionalInt slots,
@@ -32,17 +32,18 @@ public record MachineSettings(
   private static final double SPEED_LEAST = 0.01;
   private static final double SPEED_MOST = 100;
 
-  /** What jobs can ask for by name. */
+  /** Returns the named resources and labels that jobs can request. */
   public Resources has() {
     return Resources.of(resources).withLabels(labels, Resources.PLENTY);
   }
 
   /**
-   * The same with the GPUs that were found. If the settings say how many there are, others are left
-   * alone; and if they name more, they are only counted.
+   * Returns a copy that includes the detected GPUs. If fewer GPUs are configured than were
+   * detected, the rest are unused. If more are configured, GPUs are only counted, and no devices
+   * are assigned.
    *
-   * @param found their names
-   * @param kinds labels that say what they are
+   * @param found the names of the detected devices
+   * @param kinds labels that describe the GPUs
    */
   public MachineSettings withGpus(List<String> found, Set<String> kinds) {
     double count = resources.getOrDefault(GPU, (double) found.size());
@@ -58,7 +59,10 @@ public record MachineSettings(
     return new MachineSettings(slots, speed, Map.copyOf(more), Set.copyOf(all), Map.copyOf(pieces));
   }
 
-  /** The same with one more label, and with what it says of its kind. */
+  /**
+   * Returns a copy with an additional label and with the resources that describe the machine's
+   * type.
+   */
   public MachineSettings bearing(String label, Map<String, Double> kind) {
     Set<String> all = new HashSet<>(labels);
     all.add(label);
@@ -84,7 +88,10 @@ public record MachineSettings(
         section.devices("resource"));
   }
 
-  /** All members hear these names, and jobs ask for them. */
+  /**
+   * Validates the number and syntax of the names, which are sent to all members and used in job
+   * requests.
+   */
   private static void check(
       ConfigSection section,
       String key,

@@ -6,14 +6,15 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Whether several people share the cluster. See {@code mosd.users} in {@code reference.conf}. A
- * person is their user name, which is the same on all machines.
+ * Settings for multi-user clusters. See {@code mosd.users} in {@code reference.conf}. Users are
+ * identified by name, which must be the same on all machines.
  *
- * @param shared whether each has rights of their own; if not, all that follows is without effect
- * @param rootJobs whether root's jobs may run, too
- * @param administrators the Unix group of those who may steer what others have
- * @param machineOwner the user whose machine this is; empty = nobody's
- * @param login the socket by which people on this machine are known
+ * @param shared whether each user has separate permissions; if false, the other settings have no
+ *     effect
+ * @param rootJobs whether jobs submitted by root may run
+ * @param administrators the Unix group whose members may control other users' jobs
+ * @param machineOwner the user who owns this machine, or empty for none
+ * @param login the socket that authenticates local users
  */
 public record MultiUserSettings(
     boolean shared, boolean rootJobs, String administrators, String machineOwner, Path login) {
@@ -21,7 +22,7 @@ public record MultiUserSettings(
       Pattern.compile("[^\\s:,/\\p{Cntrl}-][^\\s:,/\\p{Cntrl}]{0,63}");
   private static final int LOGIN_MAX = 100;
 
-  /** Refuses a node that can't be one of several people, in a line with a hint. */
+  /** Records an error if multi-user mode is enabled but the daemon is not running as root. */
   public void check(ConfigProblems problems) {
     if (shared && !isRoot()) {
       problems.refuse(

@@ -10,19 +10,19 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Where this node listens and whom it knows.
+ * The addresses and seeds of this node.
  *
- * @param host the address that other nodes reach it by
- * @param bindHost the address that it listens on; usually the same
- * @param port between nodes; 0 = any free one
- * @param httpPort of the HTTP interface; 0 = any free one
- * @param seeds nodes to ask for a cluster, beside those that are remembered
+ * @param host the address advertised to other nodes
+ * @param bindHost the address to listen on, usually the same as the advertised one
+ * @param port the port for traffic between nodes; 0 means any free port
+ * @param httpPort the port of the HTTP API; 0 means any free port
+ * @param seeds the nodes to contact when joining, in addition to previously known members
  */
 public record NetworkSettings(
     String host, String bindHost, int port, int httpPort, List<NodeAddress> seeds) {
   private static final int PORT_MAX = 65_535;
 
-  /** What says that it is for this machine alone. */
+  /** Matches names and addresses that explicitly denote the loopback interface. */
   private static final Pattern LOOPBACK =
       Pattern.compile("(?i)(ip6-)?localhost(\\..*)?|127\\..*|\\[?(::1|0:0:0:0:0:0:0:1)]?");
 
@@ -30,7 +30,10 @@ public record NetworkSettings(
     seeds = List.copyOf(seeds);
   }
 
-  /** Whether only this machine can reach it; elsewhere the HTTP interface wants TLS. */
+  /**
+   * Returns true if the node is reachable only from this machine. Otherwise the HTTP API requires
+   * TLS.
+   */
   public boolean loopback() {
     try {
       return InetAddress.getByName(host).isLoopbackAddress()
@@ -40,7 +43,7 @@ public record NetworkSettings(
     }
   }
 
-  /** Whether a node of this machine can listen there. */
+  /** Returns true if the host resolves to the address of a local network interface. */
   public static boolean isOfThisMachine(String host) {
     try {
       return NetworkInterface.getByInetAddress(InetAddress.getByName(host)) != null;
@@ -80,7 +83,7 @@ public record NetworkSettings(
   private static void checkKnown(ConfigSection section, String host) {
     try {
       InetAddress address = InetAddress.getByName(host);
-      // Debian has a machine's own name there, and the others can't reach it by that.
+      // Debian maps the machine's own name to a loopback address, which other nodes cannot reach.
       if (address.isLoopbackAddress() && !LOOPBACK.matcher(host).matches()) {
         section.refuse(
             "host",

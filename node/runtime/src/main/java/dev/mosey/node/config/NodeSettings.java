@@ -14,30 +14,29 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The settings of a node, read and checked. Most parts of the node have a record that is a
- * component here; {@link #read} shows which section of {@code reference.conf} each reads. {@code
- * HostSettings}, {@code StreamSettings} and {@code StoreSettings} are no components: they are read
- * from {@link #all}.
+ * The validated settings of a node. Most subsystems have a component here; {@link #read} shows the
+ * section of {@code reference.conf} for each. {@code HostSettings}, {@code StreamSettings} and
+ * {@code StoreSettings} are read separately from {@link #all}.
  *
- * @param name of this node
- * @param data its data directory
- * @param keyDirectory where the cluster's key is, and where running nodes leave a note for tools
+ * @param name the node name
+ * @param data the data directory
+ * @param keyDirectory holds the cluster key and the files through which tools find running nodes
  * @param roles {@code home}, {@code host} or both
  * @param network addresses and seeds
- * @param machine what it offers
- * @param cluster membership
- * @param shutdown bounds of stopping
- * @param policy figures of the pure decisions
- * @param keeper how bodies are kept
- * @param home bounds of the books
- * @param load sampling and gossip
- * @param schedule placing and moving
- * @param gateway bounds of the HTTP interface, and what a submit gets that does not say
+ * @param machine capacity, resources and labels
+ * @param cluster membership and failure detection
+ * @param shutdown shutdown timeouts
+ * @param policy parameters of the policy module
+ * @param keeper workload supervision
+ * @param home limits of the home
+ * @param load load sampling and gossip
+ * @param schedule placement and migration
+ * @param gateway HTTP API limits and submit defaults
  * @param files how the files of jobs are exported and mounted
- * @param sharing where the books of its home are
- * @param users whether several people share the cluster, and who has which part in it
- * @param unsafe what takes promises back, for proofs
- * @param given what was set anywhere but in {@code reference.conf}, Pekko's keys too
+ * @param sharing where the home's job records are stored
+ * @param users multi-user mode and user roles
+ * @param unsafe switches that disable guarantees, for fault-injection tests
+ * @param given everything set outside {@code reference.conf}, including Pekko's keys
  */
 public record NodeSettings(
     NodeName name,
@@ -59,20 +58,19 @@ public record NodeSettings(
     MultiUserSettings users,
     UnsafeSettings unsafe,
     Config given) {
-  /** Role of a node that keeps books: what is submitted to it stays with it. */
+  /** The role of a node that stores and manages the jobs submitted to it. */
   public static final String HOME = "home";
 
-  /** Role of a node that runs processes. */
+  /** The role of a node that runs tasks. */
   public static final String HOST = "host";
 
   private static final Set<String> ROLES = Set.of(HOME, HOST);
 
-  /** Every key with its value in force, Pekko's too. */
+  /** Returns the effective value of every key, including Pekko's. */
   public Config all() {
     return given.withFallback(ConfigFactory.defaultReference());
   }
 
-  /** The same of a node on this machine. */
   public NodeSettings on(MachineSettings machine) {
     return new NodeSettings(
         name,

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The figures of the pure decisions: {@code mosd.lease}, {@code mosd.books} and {@code mosd.guests}
+ * Parameters of the policy module: {@code mosd.lease}, {@code mosd.books} and {@code mosd.guests}
  * in {@code reference.conf}.
  *
- * @param lease how long leases are waited for
- * @param books bounds of the books
- * @param guests bounds and times of a host
+ * @param lease the safety margins for lease expiry
+ * @param books the limits of the job records
+ * @param guests the limits and timeouts of a host
  */
 public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings guests) {
   private static final int MANY = 10_000_000;
@@ -120,9 +120,10 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, GuestsSettings
   }
 
   /**
-   * The bounds of a host.
+   * Reads the limits and timeouts of a host.
    *
-   * @param processes has another name for the time between two reports, which goes first
+   * @param processes the section with {@code report-every}, an alias for the report interval that
+   *     takes precedence
    */
   private static GuestsSettings guests(ConfigSection section, ConfigSection processes) {
     long interval = millis(section, "report-interval", 50);

@@ -25,16 +25,18 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Puts the settings together: flags win over environment variables ({@code MOSD_...}), those over
- * the file, and the file over {@code reference.conf}. Whatever is wrong is reported to {@link
- * ConfigProblems}, all at once, with file and line.
+ * Loads a node's settings. In order of precedence, they come from flags, environment variables
+ * ({@code MOSD_...}), the configuration file and {@code reference.conf}. All errors are reported to
+ * {@link ConfigProblems} with file and line.
  */
 public final class SettingsLoader {
   private static final String ROOT = "mosd";
   private static final String VARIABLE = "MOSD_";
   private static final String OWN_FILE = "mosd.conf";
 
-  /** Read by launchers or by the option parser, not keys of the file. */
+  /**
+   * Variables that are read by launchers or the option parser and do not correspond to a setting.
+   */
   private static final Set<String> OTHER_VARIABLES =
       Set.of("MOSD_CONFIG", "MOSD_HEAP", "MOSD_JAVA_OPTS", "MOSD_HOME", "MOSD_LOG_LEVEL");
 
@@ -59,12 +61,13 @@ public final class SettingsLoader {
   }
 
   /**
-   * Loads.
+   * Loads and validates the settings.
    *
-   * @param flags given on the command line, by key below {@code mosd}: text, or a list of texts
+   * @param flags command-line values by key relative to {@code mosd}, each a string or a list of
+   *     strings
    * @param file the configuration file, or null
-   * @param environment as the process has it
-   * @param problems what is wrong goes here; if there are refusals the result must not be used
+   * @param environment the process environment
+   * @param problems collects errors and warnings; the result must not be used if there are errors
    */
   public static NodeSettings load(
       Map<String, Object> flags,
@@ -81,18 +84,18 @@ public final class SettingsLoader {
     return NodeSettings.read(mosd, new DefaultPaths(environment), given);
   }
 
-  /** Whether there is a setting of this name, with {@code mosd.} before it. */
+  /** Returns true if the key, which includes the {@code mosd.} prefix, names a setting. */
   public static boolean isSetting(String key) {
     return new SettingsLoader(Map.of(), new ConfigProblems()).known.containsKey(key);
   }
 
   /**
-   * The file that a node reads: the one that is named, else that of {@code MOSD_CONFIG}, else the
-   * user's own, {@code mosd.conf} beside the cluster's key, which need not exist.
+   * Returns the path of the configuration file: the explicit file, else {@code MOSD_CONFIG}, else
+   * {@code mosd.conf} in the key directory, which need not exist.
    *
-   * @param named by {@code --config}, or null
-   * @param keyDirectory given by {@code --key-dir}, or null
-   * @param environment as the process has it
+   * @param named the value of {@code --config}, or null
+   * @param keyDirectory the value of {@code --key-dir}, or null
+   * @param environment the process environment
    */
   public static Path fileOf(Path named, String keyDirectory, Map<String, String> environment) {
     String variable = environment.getOrDefault("MOSD_CONFIG", "");
@@ -107,11 +110,12 @@ public final class SettingsLoader {
   }
 
   /**
-   * The same, or null when no file was named and the user has none.
+   * Like {@link #fileOf}, but returns null if no file was specified and the default file does not
+   * exist.
    *
-   * @param named by {@code --config}, or null
-   * @param keyDirectory given by {@code --key-dir}, or null
-   * @param environment as the process has it
+   * @param named the value of {@code --config}, or null
+   * @param keyDirectory the value of {@code --key-dir}, or null
+   * @param environment the process environment
    */
   public static Path fileToRead(Path named, String keyDirectory, Map<String, String> environment) {
     Path file = fileOf(named, keyDirectory, environment);
@@ -162,7 +166,7 @@ public final class SettingsLoader {
       checkKnown("", config.root());
       config.entrySet().forEach(each -> checkTyped(each.getKey(), each.getValue()));
       for (String each : noSections) {
-        // Its defaults stand in, so that reading goes on and finds the next fault.
+        // Fall back to the section's defaults, so that further errors can be found.
         config = config.withoutPath(each);
       }
       return config;
@@ -186,7 +190,10 @@ public final class SettingsLoader {
     return ConfigFactory.empty();
   }
 
-  /** Quotes of a word processor quote nothing: they would be a part of the value. */
+  /**
+   * Rejects values that start with a typographic character. Curly quotes, for example, would become
+   * part of the value.
+   */
   private void checkTyped(String key, ConfigValue value) {
     if (value instanceof ConfigList list) {
       list.forEach(each -> checkTyped(key, each));
@@ -252,7 +259,7 @@ public final class SettingsLoader {
         });
   }
 
-  /** The old name of a key that still works, or null. */
+  /** Returns the deprecated alias of a key, or null if there is none. */
   static String formerName(String key) {
     for (Map.Entry<String, String> renamed : RENAMED.entrySet()) {
       if (renamed.getValue().equals(key)) {
@@ -262,7 +269,10 @@ public final class SettingsLoader {
     return null;
   }
 
-  /** {@code mosd.cluster.stable-after} is {@code MOSD_CLUSTER_STABLE_AFTER}. */
+  /**
+   * Returns the environment variable for a key, e.g. {@code MOSD_CLUSTER_STABLE_AFTER} for {@code
+   * mosd.cluster.stable-after}.
+   */
   public static String variable(String key) {
     return key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
   }

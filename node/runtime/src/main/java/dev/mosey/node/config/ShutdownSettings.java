@@ -3,13 +3,14 @@ package dev.mosey.node.config;
 import java.time.Duration;
 
 /**
- * How long a stopping node may take. See {@code mosd.shutdown} in {@code reference.conf}.
+ * Timeouts for stopping a node. See {@code mosd.shutdown} in {@code reference.conf}.
  *
- * @param drain for running processes to move, checkpoint or end, after SIGTERM
- * @param interrupt the same after SIGINT
- * @param handOver at a restart, for what is in the middle of something to come to its end
- * @param succession at a restart, for the next daemon to take over what runs; then it ends
- * @param leave for the other members to take note that this one leaves
+ * @param drain how long running tasks have to migrate, checkpoint or finish after SIGTERM
+ * @param interrupt the drain timeout after SIGINT
+ * @param handOver how long a restart waits for operations in progress to complete
+ * @param succession how long the next daemon has to take over running workloads after a restart,
+ *     before they are terminated
+ * @param leave how long to wait for the other members to acknowledge that this node is leaving
  */
 public record ShutdownSettings(
     Duration drain, Duration interrupt, Duration handOver, Duration succession, Duration leave) {

@@ -4,16 +4,18 @@ import dev.mosey.policy.lease.SafetyRules;
 import java.time.Duration;
 
 /**
- * What takes promises back, to prove that their loss is seen, and what brings about rare events.
- * See {@code mosd.unsafe} in {@code reference.conf}.
+ * Test settings that inject rare faults, or disable guarantees to verify that violations are
+ * detected. See {@code mosd.unsafe} in {@code reference.conf}.
  *
- * @param rules which of the rules of "at most one" are in force
- * @param sync whether what is acknowledged is on the disk
- * @param cutBack whether kept output is cut back when a process begins again
- * @param disorder share of messages that are doubled, and of those that are late
- * @param disorderMost how late
- * @param haltAt simple name of the effect before which the daemon halts; empty = never
- * @param haltCount before which of them, from 1
+ * @param rules the enabled rules that keep a task from running twice at once
+ * @param sync whether writes are synced to disk before they are acknowledged
+ * @param cutBack whether stored output is truncated when a task restarts
+ * @param disorder the fraction of messages that are duplicated, and also the fraction that are
+ *     delayed
+ * @param disorderMost the maximum injected delay
+ * @param haltAt the simple class name of the effect before which the daemon halts, or empty for
+ *     none
+ * @param haltCount the occurrence of that effect before which the daemon halts, counted from 1
  */
 public record UnsafeSettings(
     SafetyRules rules,
@@ -25,7 +27,7 @@ public record UnsafeSettings(
     int haltCount) {
   private static final int COUNT_MOST = 1_000_000;
 
-  /** Whether a promise is taken back, or trouble brought about. */
+  /** Returns true if any guarantee is disabled or any fault is injected. */
   public boolean isOn() {
     return !rules.equals(SafetyRules.SAFE)
         || !sync

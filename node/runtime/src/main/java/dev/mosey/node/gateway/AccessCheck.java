@@ -24,12 +24,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Lets what people ask pass, or says why not, in a cluster that several share. {@link AccessPolicy}
- * decides; here is found out whose a job or a machine is. That is done once, where a request comes
- * in: what nodes ask each other has passed already.
+ * Authorizes API requests in a multi-user cluster. This class looks up the owner of the job or
+ * machine, and {@link AccessPolicy} decides. A request is checked once, on the node that receives
+ * it; calls between nodes are already authorized.
  */
 final class AccessCheck {
-  /** What each entry of the interface needs; one that is not here is refused. */
+  /** The permission that each route requires. Routes that are not listed are denied. */
   static final Map<String, Permission> NEEDED =
       Map.ofEntries(
           Map.entry("GET jobs", KNOWN),
@@ -83,7 +83,7 @@ final class AccessCheck {
           Map.entry("POST key/rotate", ADMINISTRATOR),
           Map.entry("GET audit", ADMINISTRATOR));
 
-  /** Their answers have jobs, of which others see less than the owner. */
+  /** Routes whose responses contain jobs, which are redacted for users other than the owner. */
   private static final Set<String> WITH_JOBS =
       Set.of(
           "GET jobs",
@@ -93,15 +93,17 @@ final class AccessCheck {
           "GET history",
           "GET processes");
 
-  /** What others don't see of a job; of its command they see the program's name. */
+  /**
+   * Job fields hidden from other users. In addition, the command is reduced to the program name.
+   */
   private static final List<String> PRIVATE = List.of("cwd", "progress", "files", "notify", "out");
 
-  /** What the owner of a machine may always do with it, and with what runs there. */
+  /** Node actions that the owner of a machine may always perform on it. */
   private static final Set<String> OWN_MACHINE = Set.of("block", "noblock", "expel");
 
   private static final Set<String> OFF_OWN_MACHINE = Set.of("freeze", "home", "out");
 
-  /** Among so many of somebody's jobs the last one is looked for. */
+  /** How many of a user's newest jobs are searched for the last submitted one. */
   private static final String RECENT = "100";
 
   private final Api api;
@@ -111,11 +113,11 @@ final class AccessCheck {
   private final AuditLog audit;
 
   /**
-   * Of the requests to this table.
+   * Creates an access check for the routes of {@code api}.
    *
-   * @param jobs finds a job at its home
-   * @param machineOwner the user whose machine this is; empty = nobody's
-   * @param audit where it is written down
+   * @param jobs looks up a job at its home
+   * @param machineOwner the user who owns this machine, or empty for none
+   * @param audit records changes and denied requests
    */
   AccessCheck(
       Api api,
@@ -130,7 +132,7 @@ final class AccessCheck {
     this.audit = audit;
   }
 
-  /** Adds the entry of the table that other nodes ask. */
+  /** Registers the route through which other nodes query this machine's owner. */
   void register() {
     api.on(
         "GET",
@@ -138,7 +140,7 @@ final class AccessCheck {
         (request, none) -> CompletableFuture.completedFuture(ApiResponse.ok(machineOwner)));
   }
 
-  /** Answers what somebody asks, as far as they may know it. */
+  /** Authorizes, handles and audits a request, and redacts the response for the requester. */
   CompletableFuture<ApiResponse> handle(Requester who, ApiRequest request) {
     if (who.person().holdsKey()) {
       return api.handle(request).thenCompose(answer -> audit.written(who, request, answer));
@@ -151,7 +153,10 @@ final class AccessCheck {
         .thenApply(answer -> seen(who.person(), request, answer));
   }
 
-  /** The same for a stream, which is served elsewhere: the request as it may go on. */
+  /**
+   * Authorizes and audits a streaming request, which the caller then serves. Returns the authorized
+   * request.
+   */
   CompletableFuture<ApiRequest> open(Requester who, ApiRequest request) {
     return CompletableFuture.completedFuture(request)
         .thenCompose(asked -> admit(who, asked))
@@ -175,15 +180,15 @@ final class AccessCheck {
   }
 
   /**
-   * The request as it may go on.
+   * Checks permissions and returns the request to execute, which may have been modified.
    *
-   * @param request with ids, not numbers
+   * @param request a request whose job numbers have been resolved to IDs
    */
   private CompletableFuture<ApiRequest> admit(Requester asker, ApiRequest request) {
     Principal who = asker.person();
     Optional<Api.Entry> found = api.entry(request);
     if (who.holdsKey() || found.isEmpty()) {
-      return CompletableFuture.completedFuture(request); // where nothing is, that is said later
+      return CompletableFuture.completedFuture(request); // Dispatch reports unknown routes.
     }
     String entry = found.get().name();
     List<String> about = found.get().captures();
@@ -238,14 +243,17 @@ final class AccessCheck {
             });
   }
 
-  /** Whether somebody begins to read what is another's. */
+  /** Returns true if the request starts reading the data of another user's job. */
   private static boolean isLookedInto(Principal who, ApiRequest request, List<String> owner) {
     return request.method().equals("GET")
         && !owner.contains(who.user())
         && request.text("offset").orElse("0").equals("0");
   }
 
-  /** What is not there now may be somebody's in a moment: nothing about it goes on. */
+  /**
+   * Looks up a job, or fails with 404. A request for a missing job must not proceed, because
+   * another user could be given that ID a moment later.
+   */
   private CompletableFuture<JobView> owned(String id) {
     TaskSelection selection = TaskSelection.parse(id);
     return jobs.apply(selection.job().process(ProcessId.SINGLE))
@@ -281,9 +289,9 @@ final class AccessCheck {
   }
 
   /**
-   * A job is its submitter's, whatever the request says. What would start at once waits for its
-   * turn, unless an administrator wants it; and the key by which a repeated request is known is
-   * each one's own, so that nobody can use up another's.
+   * Authorizes a submit and makes the principal the job's user. Only administrators may bypass the
+   * queue with an immediate start. The idempotency key is prefixed with the user name, so that one
+   * user cannot consume another's key.
    */
   private CompletableFuture<ApiRequest> submit(Principal who, ApiRequest request) {
     SubmitRequest wanted = request.json(SubmitRequest.class);
@@ -310,7 +318,10 @@ final class AccessCheck {
                 job -> allowed(who, SELF, own, beside.toString(), AccessPolicy.owners(job.user())));
   }
 
-  /** The last job of everybody together would hardly ever be the one that is meant. */
+  /**
+   * Returns the principal's own last job, because the last job across all users is rarely the
+   * intended one.
+   */
   private CompletableFuture<ApiResponse> last(Principal who, ApiRequest request) {
     ApiRequest list =
         request
@@ -354,7 +365,7 @@ final class AccessCheck {
     return ApiResponse.ok(all);
   }
 
-  /** Leaves out what a job has that is private, unless it is this one's own. */
+  /** Removes the private fields of a job unless it belongs to the principal. */
   static void cut(Principal who, JsonNode job) {
     if (!(job instanceof ObjectNode fields) || who.user().equals(job.path("user").asText())) {
       return;

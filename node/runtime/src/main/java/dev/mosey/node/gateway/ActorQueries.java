@@ -14,34 +14,33 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 
 /**
- * Questions to the actors of this node. An answer that does not come in time fails its future.
+ * Sends queries to this node's actors. A future fails if the reply does not arrive in time.
  *
- * @param actors whom to ask
- * @param timeout for an answer
+ * @param actors the actors to query
+ * @param timeout how long to wait for a reply
  */
 record ActorQueries(ActorSystem<?> system, Gateway.Actors actors, Duration timeout) {
-  /** The same with another patience. */
   ActorQueries within(Duration patience) {
     return new ActorQueries(system, actors, patience);
   }
 
-  /** Asks one of them. */
+  /** Sends a message to an actor and returns the reply. */
   <C, T> CompletableFuture<T> ask(
       ActorRef<C> actor, org.apache.pekko.japi.function.Function<ActorRef<T>, C> message) {
     return AskPattern.ask(actor, message, timeout, system.scheduler()).toCompletableFuture();
   }
 
-  /** Reads the books. */
+  /** Queries the job records. */
   <T> CompletableFuture<T> home(Function<HomeView, T> question) {
     return ask(actors.home(), replyTo -> new Home.Read<>(question, replyTo));
   }
 
-  /** Reads loads and tunes. */
+  /** Queries loads and tunes. */
   <T> CompletableFuture<T> loads(Function<LoadView, T> question) {
     return ask(actors.loads(), replyTo -> new LoadMonitor.Read<>(question, replyTo));
   }
 
-  /** Reads placement and moves. */
+  /** Queries placement and migration state. */
   <T> CompletableFuture<T> scheduler(Function<SchedulerView, T> question) {
     return ask(actors.scheduler(), replyTo -> new Scheduler.Read<>(question, replyTo));
   }

@@ -14,19 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The table of what can be asked below {@code /mosey/v1}: method and path pattern to handler.
- * Requests over HTTP and calls of other nodes go through the same table.
+ * The route table for {@code /mosey/v1}, which maps a method and a path pattern to a handler. HTTP
+ * requests and calls from other nodes use the same table.
  */
 final class Api {
   private static final Logger LOG = LoggerFactory.getLogger(Api.class);
 
-  /** Answers one kind of request. {@code captures} are the path's variable segments, in order. */
+  /**
+   * Handles the requests of one route. {@code captures} holds the path's wildcard segments, in
+   * order.
+   */
   @FunctionalInterface
   interface Handler {
     CompletableFuture<ApiResponse> handle(ApiRequest request, List<String> captures);
   }
 
-  /** A kind of request: {@code GET jobs/*}, and what is in the place of its variable segments. */
+  /** A matched route, such as {@code GET jobs/*}, and the values of its wildcard segments. */
   record Entry(String name, List<String> captures) {}
 
   private record Route(
@@ -35,7 +38,7 @@ final class Api {
       return method + " " + String.join("/", pattern);
     }
 
-    /** The captured segments, or null when the path is another. */
+    /** Returns the captured segments, or null if the path does not match. */
     List<String> match(List<String> path) {
       if (path.size() != pattern.size()) {
         return null;
@@ -57,14 +60,15 @@ final class Api {
   private Function<ApiRequest, CompletableFuture<ApiRequest>> names =
       CompletableFuture::completedFuture;
 
-  /** Has each request changed in this way before it is looked up. */
+  /** Sets the function that rewrites each request before routing, to resolve job numbers to IDs. */
   void naming(Function<ApiRequest, CompletableFuture<ApiRequest>> how) {
     names = how;
   }
 
   /**
-   * Adds an entry: {@code pattern} like {@code jobs/*}{@code /cancel}. Fixed segments must be added
-   * before variable ones. {@code parameters} are those of its query.
+   * Adds a route with a {@code pattern} such as {@code jobs/*}{@code /cancel} and the query {@code
+   * parameters} that it accepts. Routes with literal segments must be added before overlapping
+   * wildcard routes.
    */
   Api on(String method, String pattern, Handler handler, String... parameters) {
     routes.add(new Route(method, List.of(pattern.split("/")), handler, Set.of(parameters)));
@@ -72,10 +76,10 @@ final class Api {
   }
 
   /**
-   * Refuses a parameter that the entry does not know, so that a mistyped one is not passed over.
-   * Not for calls of other nodes, which may be newer.
+   * Rejects unknown query parameters, so that a typo is not silently ignored. Calls from other
+   * nodes are not checked, because those nodes may run a newer version.
    *
-   * @throws ApiException 400
+   * @throws ApiException 400 for an unknown parameter
    */
   void checkQuery(ApiRequest request) {
     for (Route route : routes) {
@@ -95,7 +99,7 @@ final class Api {
     }
   }
 
-  /** The parameters of an entry's query, as {@link #entries} has it, by name. */
+  /** Returns the sorted query parameters of a route, which is named as in {@link #entries}. */
   Set<String> parameters(String entry) {
     return routes.stream()
         .filter(route -> route.entry().equals(entry))
@@ -104,7 +108,7 @@ final class Api {
         .orElseGet(TreeSet::new);
   }
 
-  /** Which entry a request is for; empty when there is none. */
+  /** Returns the route that matches the request, if any. */
   Optional<Entry> entry(ApiRequest request) {
     for (Route route : routes) {
       List<String> captures =
@@ -116,12 +120,12 @@ final class Api {
     return Optional.empty();
   }
 
-  /** Answers a request; the future never fails, errors are answers too. */
+  /** Handles a request. The future never fails, because errors are converted to responses. */
   CompletableFuture<ApiResponse> handle(ApiRequest request) {
     return handle(request, CompletableFuture::completedFuture);
   }
 
-  /** The same if this lets it pass, which may change it. */
+  /** Handles a request after passing it through {@code gate}, which may reject or modify it. */
   CompletableFuture<ApiResponse> handle(
       ApiRequest request, Function<ApiRequest, CompletableFuture<ApiRequest>> gate) {
     CompletableFuture<ApiResponse> answer;
@@ -158,12 +162,12 @@ final class Api {
     counts.merge(route.entry(), 1L, Long::sum);
   }
 
-  /** How often each entry was asked, for the metrics. */
+  /** Returns the number of requests per route, for metrics. */
   synchronized Map<String, Long> counts() {
     return Map.copyOf(counts);
   }
 
-  /** What can be asked: {@code GET jobs/*}, in the order of the table. */
+  /** Returns the route names, such as {@code GET jobs/*}, in registration order. */
   List<String> entries() {
     return routes.stream().map(Route::entry).toList();
   }

@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A request that can't be served, with the one line and the hint that its sender gets. Never a bug:
- * those are other exceptions.
+ * An expected request failure, with the one-line message and the hint for the client. Bugs are
+ * signaled by other exceptions.
  */
 class ApiException extends RuntimeException {
   private static final String MANUAL =
@@ -26,9 +26,9 @@ class ApiException extends RuntimeException {
     this.allow = allow;
   }
 
-  /** The place is there and does not take this method. */
+  /** Creates a 405 error for a path that exists but does not support the method. */
   static ApiException notAllowed(String path, String method, Collection<String> allowed) {
-    // Whatever can be read can be asked about.
+    // Every GET route also supports HEAD.
     Set<String> all = new TreeSet<>(allowed);
     if (all.contains("GET")) {
       all.add("HEAD");
@@ -43,7 +43,7 @@ class ApiException extends RuntimeException {
         list);
   }
 
-  /** For the header of that name; null where the method is not what is wrong. */
+  /** Returns the value of the {@code Allow} header, or null unless this is a 405 error. */
   String allow() {
     return allow;
   }
@@ -52,12 +52,12 @@ class ApiException extends RuntimeException {
     return problem;
   }
 
-  /** A null hint becomes the general one. */
+  /** Creates a 400 error. A null hint is replaced by the default hint. */
   static ApiException badRequest(String title, String hint) {
     return new ApiException(400, "bad_request", title, hint == null ? MANUAL : hint);
   }
 
-  /** A null hint becomes the general one. */
+  /** Creates a 422 error. A null hint is replaced by the default hint. */
   static ApiException refused(String title, String hint) {
     return new ApiException(422, "refused", title, hint == null ? MANUAL : hint);
   }

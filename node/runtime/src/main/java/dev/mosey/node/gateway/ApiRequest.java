@@ -6,15 +6,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One request to the interface, however it came: over HTTP, or from another node's gateway. It has
- * been authorised.
+ * An authenticated API request, received over HTTP or from another node's gateway.
  *
- * @param method as in HTTP
- * @param path segments below {@code /mosey/v1}
- * @param query parameters by name; of repeated ones the last
- * @param user who asks
- * @param key idempotency key, or null
- * @param body what was sent; empty when nothing was
+ * @param method the HTTP method
+ * @param path the segments after {@code /mosey/v1}
+ * @param query the query parameters by name; the last value of a repeated parameter wins
+ * @param user the requesting user
+ * @param key the idempotency key, or null
+ * @param body the request body, or an empty array if there is none
  */
 record ApiRequest(
     String method,
@@ -23,12 +22,15 @@ record ApiRequest(
     String user,
     String key,
     byte[] body) {
-  /** A parameter, when it is there and not empty. */
+  /** Returns a query parameter if it is present and not empty. */
   Optional<String> text(String name) {
     return Optional.ofNullable(query.get(name)).filter(value -> !value.isEmpty());
   }
 
-  /** Whether a parameter is {@code true}, {@code 1} or {@code yes}; other words are refused. */
+  /**
+   * Returns a boolean parameter, or false if it is absent. Only true/false, 1/0 and yes/no are
+   * accepted.
+   */
   boolean flag(String name) {
     return switch (text(name).orElse("false")) {
       case "true", "1", "yes" -> true;
@@ -40,7 +42,7 @@ record ApiRequest(
     };
   }
 
-  /** A whole number within a range, or the default when absent. */
+  /** Returns an integer parameter within the given range, or the default if it is absent. */
   long number(String name, long absent, long min, long max) {
     String text = text(name).orElse(null);
     if (text == null) {
@@ -52,7 +54,7 @@ record ApiRequest(
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // said below, like a number out of range
+      // Reported below with the same message as an out-of-range value.
     }
     throw outside(name, text, min, max);
   }
@@ -64,7 +66,7 @@ record ApiRequest(
         null);
   }
 
-  /** A number within a range, or the default when absent. */
+  /** Returns a decimal parameter within the given range, or the default if it is absent. */
   double decimal(String name, double absent, double min, double max) {
     String text = text(name).orElse(null);
     if (text == null) {
@@ -76,16 +78,16 @@ record ApiRequest(
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // said below, like a number out of range
+      // Reported below with the same message as an out-of-range value.
     }
     throw outside(name, text, min, max);
   }
 
   /**
-   * The body, which a client wrote: a field that is not known is refused, because it was meant to
-   * do something.
+   * Parses a client's JSON body. Unknown fields are rejected, because the client expects them to
+   * have an effect.
    *
-   * @throws ApiException 400 with one sentence that says where it is wrong
+   * @throws ApiException 400 with the location of the error
    */
   <T> T json(Class<T> type) {
     try {
@@ -97,7 +99,7 @@ record ApiRequest(
     }
   }
 
-  /** The path with its query again, for another node. */
+  /** Returns the encoded path and query, for forwarding to another node. */
   String target() {
     StringBuilder target = new StringBuilder();
     for (String segment : path) {
@@ -115,24 +117,22 @@ record ApiRequest(
     return target.toString();
   }
 
-  /** The same request about something else. */
   ApiRequest at(List<String> other) {
     return new ApiRequest(method, other, query, user, key, body);
   }
 
-  /** The same request with another body. */
   ApiRequest saying(byte[] other) {
     return new ApiRequest(method, path, query, user, key, other);
   }
 
-  /** The same request with one parameter more. */
+  /** Returns a copy with the query parameter added or replaced. */
   ApiRequest with(String name, String value) {
     Map<String, String> more = new java.util.LinkedHashMap<>(query);
     more.put(name, value);
     return new ApiRequest(method, path, more, user, key, body);
   }
 
-  /** Parses {@code /a/b?c=d} as another node or a client wrote it. */
+  /** Parses a request target such as {@code /a/b?c=d}. */
   static ApiRequest parse(String method, String target, String user, String key, byte[] body) {
     int mark = target.indexOf('?');
     String path = mark < 0 ? target : target.substring(0, mark);

@@ -5,18 +5,18 @@ import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
 
 /**
- * An answer of the interface.
+ * An API response.
  *
- * @param status as in HTTP
- * @param body JSON
- * @param allow methods that the place takes, where it was asked with another one; else null
+ * @param status the HTTP status code
+ * @param body the JSON body
+ * @param allow the {@code Allow} header of a 405 response, otherwise null
  */
 record ApiResponse(int status, byte[] body, String allow) {
   ApiResponse(int status, byte[] body) {
     this(status, body, null);
   }
 
-  /** HTTP's "temporary redirect": unlike others it keeps method and body. */
+  /** Unlike 301 and 302, this redirect preserves the method and body. */
   static final int ELSEWHERE = 307;
 
   static ApiResponse ok(Object value) {
@@ -27,7 +27,7 @@ record ApiResponse(int status, byte[] body, String allow) {
     return new ApiResponse(201, Json.bytes(value));
   }
 
-  /** What was submitted is to be submitted again, the same way, with {@code home} in its query. */
+  /** Tells the client to repeat the submit with {@code home} as a query parameter. */
   record Elsewhere(String home) {}
 
   static ApiResponse elsewhere(NodeName home) {

@@ -37,21 +37,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code GET jobs/ID/attached?stdout=OFFSET&stderr=OFFSET}: what an attached program writes, then
- * how it ended; {@code POST jobs/ID/input}: what its client writes, and signals. Both are streams
- * of {@link AttachFrame}s that last as long as the program, and can be asked for again after they
- * broke, of any node.
+ * Serves the streams of attached programs. {@code GET jobs/ID/attached?stdout=OFFSET&stderr=OFFSET}
+ * returns the program's output followed by its exit. {@code POST jobs/ID/input} carries the
+ * client's input and signals. Both are streams of {@link AttachFrame}s that last as long as the
+ * program runs. A broken stream can be reopened through any node.
  */
 final class AttachedApi {
   private static final Logger LOG = LoggerFactory.getLogger(AttachedApi.class);
 
-  /** A stream in which nothing moves and no sign of life comes for so long is broken. */
+  /** A stream with neither data nor heartbeats for this long is considered broken. */
   private static final Duration SILENCE = Duration.ofSeconds(60);
 
-  /** A home that has not answered then is away: its guests are hung up on after some seconds. */
+  /**
+   * A home that does not reply within this time is treated as unreachable. The timeout is short
+   * because attached programs without a client get a hangup after a few seconds.
+   */
   private static final long HOME_MILLIS = 2_000;
 
-  /** How long a host waits for a program whose orders may not have reached it. */
+  /** How long a host waits for a program whose start order may still be in flight. */
   private static final long AT_HOST_MILLIS = 500;
 
   private static final int PATH_SEGMENTS = 6;
@@ -67,10 +70,10 @@ final class AttachedApi {
   private final AtomicInteger open = new AtomicInteger();
 
   /**
-   * Serves nothing yet.
+   * Creates the API without registering its routes.
    *
-   * @param jobs a process as its home shows it
-   * @param reachable the nodes that answer now, this one among them
+   * @param jobs looks up a task at its home
+   * @param reachable supplies the currently reachable nodes, including this one
    */
   AttachedApi(
       ActorQueries asking,
@@ -87,7 +90,7 @@ final class AttachedApi {
     this.streamsMost = system.settings().config().getInt(CONNECTIONS) / 4 * 3;
   }
 
-  /** Adds the entries of the table, which are streams over HTTP alone. */
+  /** Registers placeholder routes. The streams themselves are served only directly over HTTP. */
   void register() {
     api.on("GET", "jobs/*/attached", (request, id) -> refuse(), "stdout", "stderr")
         .on("POST", "jobs/*/input", (request, id) -> refuse());
@@ -98,7 +101,7 @@ final class AttachedApi {
         "this route is a stream and must be requested directly over HTTP", null);
   }
 
-  /** Whether a request is for here. */
+  /** Returns true if the request is for one of the two streams. */
   static boolean isFor(String method, String path) {
     return path.split("/").length == PATH_SEGMENTS
         && path.startsWith("/mosey/v1/jobs/")
@@ -106,7 +109,7 @@ final class AttachedApi {
             || method.equals("POST") && path.endsWith("/input"));
   }
 
-  /** Serves it; the answer lasts as long as the program, or the client. */
+  /** Serves a stream until the program exits or the client disconnects. */
   CompletionStage<HttpResponse> serve(HttpRequest request, ApiRequest parsed) {
     api.checkQuery(parsed);
     ProcessId id = ProcessId.parse(parsed.path().get(1));
@@ -127,7 +130,8 @@ final class AttachedApi {
                       ? known
                       : new CompletionException(failed);
                 }
-                // Who joins has seen nothing of it: it may be any job, in any state.
+                // A client that attaches for the first time (negative offset) may name any job, in
+                // any state.
                 if (found != null && (stdout < 0 || runs(found))) {
                   checkAttached(found);
                 }
@@ -176,12 +180,12 @@ final class AttachedApi {
                   : job.exit();
           new AttachFrame(AttachFrame.EXIT, 0, Json.bytes(exit)).writeTo(counting);
         } else {
-          // Only who writes to a client notices that it has gone.
+          // A disconnected client is detected only by writing to it.
           counting.sayAlive();
         }
       }
     } catch (IOException | RuntimeException broken) {
-      // The client sees that the stream ends before the program, and asks again.
+      // The client sees the stream end without an exit frame and reconnects.
       LOG.debug("event=attached-output-broken id={} reason=\"{}\"", id, broken.toString());
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
@@ -191,7 +195,7 @@ final class AttachedApi {
   }
 
   private CompletionStage<HttpResponse> input(HttpRequest request, ProcessId id) {
-    // The program may take what came last whenever it likes.
+    // Disable the request timeout: the program may take arbitrarily long to read its last input.
     HttpServer.unhurried(request);
     InputStream from =
         request
@@ -242,17 +246,18 @@ final class AttachedApi {
     }
   }
 
-  /** What to do at the node that may have the program; tells whether it had it. */
+  /** Tries to serve the stream from a node. Returns true if that node has the program. */
   @FunctionalInterface
   private interface Attempt {
     boolean at(NodeName node) throws IOException, InterruptedException;
   }
 
   /**
-   * Where it is, once it has been placed. While its home is away whoever has it still knows it:
-   * then every node is tried, the home last, for a lost node counts as reachable for some seconds.
+   * Waits for the task to be placed and returns it. If the home is unreachable, tries the stream on
+   * every node instead. The home is tried last, because a lost node still appears reachable for a
+   * few seconds.
    *
-   * @return null when it was found without its home, and all is done
+   * @return null if the stream was already served without the home
    */
   private JobView lookFor(ProcessId id, OutputStream client, Attempt attempt)
       throws IOException, InterruptedException {
@@ -281,7 +286,7 @@ final class AttachedApi {
     return cause instanceof ApiException refused && refused.problem().status() == 503;
   }
 
-  /** Where it is, once it has been placed; with a sign of life for the client now and then. */
+  /** Waits until the task has a host or has finished, sending periodic heartbeats to the client. */
   private JobView placed(ProcessId id, OutputStream client) throws IOException {
     while (true) {
       long deadline = System.nanoTime() + Duration.ofSeconds(5).toNanos();
@@ -305,7 +310,7 @@ final class AttachedApi {
     return job.host() != null && !isEnd(job);
   }
 
-  /** The streams of any other job are nowhere to be had: its output is kept. */
+  /** Rejects batch jobs, whose output is stored rather than streamed. */
   private static void checkAttached(JobView job) {
     if (!JobView.ATTACHED.equals(job.cantMove())) {
       throw new CompletionException(
@@ -335,7 +340,7 @@ final class AttachedApi {
             });
   }
 
-  /** Knows whether anything of the program was sent. */
+  /** Counts the bytes of program frames sent to the client. */
   private static final class Counting extends OutputStream {
     private final OutputStream to;
     private long count;
@@ -344,7 +349,7 @@ final class AttachedApi {
       this.to = to;
     }
 
-    /** Is not of the program. */
+    /** Sends a heartbeat frame, which is not counted. */
     void sayAlive() throws IOException {
       AttachFrame.of(AttachFrame.ALIVE, 0).writeTo(to);
       to.flush();

@@ -26,24 +26,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who has changed something by this node, has read what is another's, or was refused: a line of
- * JSON each, in files that only the daemon's user can read. The oldest lines make room for new
- * ones.
+ * Records the requests to this node that changed something, read another user's data or were
+ * denied. Each entry is one JSON line in a rotated file that only the daemon's user can read.
  */
 final class AuditLog {
   private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
-  /** So many lines fit into one answer between nodes. */
+  /** The number of entries that fit into one response between nodes. */
   private static final int LINES_PER_CALL = 50;
 
   private static final int LINES_MOST = 1_000;
   private static final int TEXT_MOST = 200;
 
   /**
-   * How much is kept.
+   * Log rotation limits.
    *
-   * @param bytes of one file
-   * @param files so many
+   * @param bytes the size at which a file is rotated
+   * @param files the number of files to keep
    */
   record Room(long bytes, int files) {
     static final Room USUAL = new Room(4 << 20, 8);
@@ -56,10 +55,10 @@ final class AuditLog {
   private final Executor blocking;
 
   /**
-   * A log that begins with its first line.
+   * Creates the log. No file is created until the first entry is written.
    *
-   * @param directory in which its files are; null: nothing is written down
-   * @param blocking runs what waits for the disk
+   * @param directory the directory for the log files, or null to disable logging
+   * @param blocking runs blocking disk I/O
    */
   AuditLog(NodeName self, Path directory, Room room, InstantSource clock, Executor blocking) {
     this.self = self;
@@ -69,7 +68,6 @@ final class AuditLog {
     this.blocking = blocking;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api, ClusterQueries everywhere) {
     api.on("GET", "audit", (request, none) -> all(request, everywhere), "limit")
         .on(
@@ -100,7 +98,7 @@ final class AuditLog {
                         page.notes())));
   }
 
-  /** The answer, once it is written down that it was given, if that is of interest. */
+  /** Logs the request if it is not a GET or was denied, then completes with the response. */
   CompletableFuture<ApiResponse> written(Requester who, ApiRequest request, ApiResponse answer) {
     boolean changes = !request.method().equals("GET");
     return changes || answer.status() == 403
@@ -108,7 +106,7 @@ final class AuditLog {
         : CompletableFuture.completedFuture(answer);
   }
 
-  /** Writes down what somebody has asked. */
+  /** Appends an entry for the request and its outcome. */
   CompletableFuture<Void> write(Requester who, ApiRequest request, ApiResponse answer) {
     if (directory == null) {
       return CompletableFuture.completedFuture(null);
@@ -174,7 +172,7 @@ final class AuditLog {
     }
   }
 
-  /** The newest first. */
+  /** Returns the most recent entries, newest first. */
   CompletableFuture<List<AuditView>> newest(int most) {
     return CompletableFuture.supplyAsync(() -> read(most), blocking);
   }

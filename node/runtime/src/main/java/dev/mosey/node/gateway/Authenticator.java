@@ -6,13 +6,13 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Who asks. Readers of health and metrics need no token; all else wants the cluster's, or in a
- * cluster that several people share one's own. A browser that was lured to a node by a foreign name
- * (DNS rebinding), or a foreign page, is refused whatever it knows.
+ * Authenticates HTTP requests. Health checks and metrics need no token. Other requests need the
+ * cluster token or, in a multi-user cluster, a personal token. Requests with a foreign host name
+ * (DNS rebinding) or origin are rejected even with a valid token.
  *
- * @param people who has this token; empty when nobody has
- * @param shared whether several people share the cluster
- * @param hosts the host names and addresses under which this node may be asked, without port
+ * @param people maps a token to its principal, or to empty if the token is invalid
+ * @param shared whether this is a multi-user cluster
+ * @param hosts the host names and addresses, without ports, for which this node accepts requests
  */
 record Authenticator(
     Function<String, Optional<Principal>> people, boolean shared, Set<String> hosts) {
@@ -20,14 +20,14 @@ record Authenticator(
       Set.of("/ready", "/alive", "/health", "/metrics", "/cluster/members");
 
   /**
-   * Says who asks, or why nobody may ask so; empty where it does not matter.
+   * Returns the authenticated principal, or empty for an anonymous request to a public path.
    *
-   * @param method as in HTTP
-   * @param path with no query
-   * @param authorization the header, or null
-   * @param host the header, or null
-   * @param origin the header, or null
-   * @throws ApiException 401 or 403
+   * @param method the HTTP method
+   * @param path the path without the query
+   * @param authorization the {@code Authorization} header, or null
+   * @param host the {@code Host} header, or null
+   * @param origin the {@code Origin} header, or null
+   * @throws ApiException 401 or 403 if the request is rejected
    */
   Optional<Principal> admit(
       String method, String path, String authorization, String host, String origin) {

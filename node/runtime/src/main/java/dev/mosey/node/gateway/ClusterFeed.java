@@ -14,14 +14,14 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Brings the events of the other nodes here while somebody watches: one long poll to each of them,
- * however many watch. What happened while nobody watched is fetched when somebody does again, as
- * far as those nodes keep it.
+ * Fetches the events of other nodes while clients are watching, with one long poll per node
+ * regardless of the number of clients. When polling resumes after an idle period, it catches up on
+ * the events that those nodes still retain.
  *
  * <pre>
- *   idle --wanted--> asking every node once --all have answered--> following
- *     ^                                                                |
- *     +----------------- nobody wanted it for a minute ----------------+
+ *   idle --activate--> polling every node once --all replied--> following
+ *     ^                                                             |
+ *     +------------------ no watcher for a minute ------------------+
  * </pre>
  */
 final class ClusterFeed {
@@ -30,15 +30,15 @@ final class ClusterFeed {
   private static final Duration WAIT = Duration.ofSeconds(15);
   private static final int ITEMS_MAX = 200;
 
-  /** So many bytes of events go into one answer between nodes. */
+  /** The maximum size of the events in one response between nodes. */
   private static final int ANSWER_BYTES = PeerGateways.BODY_BYTES_MAX / 2;
 
   /**
-   * A part of a node's own events.
+   * A page of a node's local events.
    *
-   * @param items in order
-   * @param place to ask after for what follows
-   * @param missed why events before these are lost, or null
+   * @param items the events, in order
+   * @param place the cursor for the next request
+   * @param missed the reason why earlier events were lost, or null
    */
   record Page(List<EventView> items, String place, String missed) {}
 
@@ -47,7 +47,10 @@ final class ClusterFeed {
   private final Events events;
   private final Map<NodeName, String> places = new HashMap<>();
 
-  /** The opening of each node that is being asked. A daemon that has ended never answers. */
+  /**
+   * For each node with a poll in flight, how often it has opened its job records. The count reveals
+   * a restart, after which the old poll never gets a reply.
+   */
   private final Map<NodeName, Long> asking = new HashMap<>();
 
   private CompletableFuture<Void> ready;
@@ -59,14 +62,14 @@ final class ClusterFeed {
     this.events = events;
   }
 
-  /** Adds the entry of the table that other nodes ask. */
+  /** Registers the route that other nodes poll. */
   void register(Api api) {
     api.on("GET", "local/events", (request, none) -> own(request));
   }
 
   /**
-   * Somebody watches, now and for a while. The answer comes when everything that happens from now
-   * on, on any node that answers, will be heard; never with a failure.
+   * Starts polling, or keeps it active for another minute. The future completes once all later
+   * events from responsive nodes are certain to be received. It never fails.
    */
   synchronized CompletableFuture<Void> wanted() {
     wantedUntil = System.nanoTime() + WANTED_FOR.toNanos();
@@ -98,7 +101,10 @@ final class ClusterFeed {
     system.scheduler().scheduleOnce(TICK, this::tick, system.executionContext());
   }
 
-  /** Asks whom nobody asks: who came, was restarted, or did not answer. */
+  /**
+   * Polls the nodes that have no poll in flight because they just joined, restarted or failed to
+   * reply.
+   */
   private synchronized void tick() {
     if (System.nanoTime() - wantedUntil > 0) {
       ready = null;
@@ -108,7 +114,7 @@ final class ClusterFeed {
     later();
   }
 
-  /** The answer comes when that node has answered, or not. */
+  /** Starts polling a node. The future completes when the first poll succeeds or fails. */
   private CompletableFuture<Void> ask(MembershipView.Node member, boolean fromTheBeginning) {
     NodeName node = member.name();
     long opening = opening(member);
@@ -179,7 +185,7 @@ final class ClusterFeed {
         .thenApply(part -> ApiResponse.ok(page(events.own(), part)));
   }
 
-  /** As much of it as fits into one message. */
+  /** Returns as many of the events as fit into one message. */
   static Page page(EventLog log, EventLog.Part part) {
     List<EventView> items = new ArrayList<>();
     String place = part.items().isEmpty() ? part.place() : null;

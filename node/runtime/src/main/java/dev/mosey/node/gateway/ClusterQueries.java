@@ -31,11 +31,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Answers for the whole cluster: asks every home for its part, merges, and says whose part is
- * missing.
+ * Answers cluster-wide queries by querying each node, merging the results and listing the nodes
+ * that did not respond.
  */
 final class ClusterQueries {
-  /** So many rows of a list fit into one answer between nodes. */
+  /** The number of list rows that fit into one response between nodes. */
   private static final int ROWS_PER_CALL = 48;
 
   private final NodeName self;
@@ -44,9 +44,9 @@ final class ClusterQueries {
   private final Function<NodeName, CompletableFuture<Long>> waitingAt;
 
   /**
-   * Of the cluster as this node sees it.
+   * Creates queries based on this node's view of the membership.
    *
-   * @param waitingAt how many tasks waited at a home when it was last heard of; 0 = unknown
+   * @param waitingAt returns the last known number of pending tasks at a home, or 0 if unknown
    */
   ClusterQueries(
       NodeName self,
@@ -67,13 +67,12 @@ final class ClusterQueries {
     return self.equals(node);
   }
 
-  /** Whether this node is a home. */
   boolean keepsBooks() {
     MembershipView.Node own = known().get(self);
     return !own.member() || own.keepsBooks();
   }
 
-  /** Passes a request on to the node that it is about. */
+  /** Forwards a request to the given node, or throws a 503 error if the node is unreachable. */
   CompletableFuture<ApiResponse> pass(NodeName node, ApiRequest request, Duration patience) {
     MembershipView.Node member = node(node);
     if (!member.reachable()) {
@@ -83,9 +82,9 @@ final class ClusterQueries {
   }
 
   /**
-   * A node that is known.
+   * Returns the node with the given name.
    *
-   * @throws ApiException 404 when it is not
+   * @throws ApiException 404 if the node is unknown
    */
   MembershipView.Node node(NodeName name) {
     MembershipView.Node node = known().get(name);
@@ -96,8 +95,8 @@ final class ClusterQueries {
   }
 
   /**
-   * What all nodes say together, each asked for its own list at {@code path}; who did not answer is
-   * named as missing.
+   * Concatenates the lists that all nodes serve at {@code path}. Nodes that do not respond are
+   * listed as missing.
    */
   <T> CompletableFuture<Page<T>> ofAll(
       String path, String user, CompletableFuture<List<T>> here, Class<T[]> type) {
@@ -105,10 +104,10 @@ final class ClusterQueries {
   }
 
   /**
-   * The same where a node's list may be long.
+   * Concatenates paginated lists from all nodes.
    *
-   * @param page how many it gives at once
-   * @param key what it is asked to go on {@code after}
+   * @param page the number of items in a full page
+   * @param key maps the last item of a page to the {@code after} parameter of the next request
    */
   <T> CompletableFuture<Page<T>> ofAll(
       String path,
@@ -163,22 +162,26 @@ final class ClusterQueries {
             });
   }
 
-  /** Every node that is known, this one among them. */
+  /** Returns all known nodes, including this one. */
   java.util.Collection<MembershipView.Node> nodes() {
     return known().values();
   }
 
-  /** What they are called. */
   List<NodeName> names() {
     return List.copyOf(known().keySet());
   }
 
-  /** One line for each way between this node and another that a firewall blocks. */
+  /**
+   * Returns one message for each connection between this node and another that a firewall blocks.
+   */
   List<String> blocked() {
     return cluster.get().blocked().stream().map(Reason::text).toList();
   }
 
-  /** A node that is in no cluster, as after its others were lost, still answers for itself. */
+  /**
+   * Always includes this node, so that it can answer for itself while it is not in a cluster, for
+   * example after losing all peers.
+   */
   private Map<NodeName, MembershipView.Node> known() {
     Map<NodeName, MembershipView.Node> nodes = cluster.get().nodes();
     if (nodes.containsKey(self)) {
@@ -189,7 +192,10 @@ final class ClusterQueries {
     return all;
   }
 
-  /** One job as its home shows it, by id or {@code last}; empty when there is none. */
+  /**
+   * Fetches a job from its home, by ID or as {@code last}. The result is empty if there is no such
+   * job.
+   */
   CompletableFuture<Optional<JobView>> find(NodeName home, String id, String user) {
     if (!known().containsKey(home)) {
       return CompletableFuture.completedFuture(Optional.empty());
@@ -205,8 +211,9 @@ final class ClusterQueries {
   }
 
   /**
-   * The job that any home was given last. Somebody may be about to cancel it: it fails when one
-   * that can't be asked may have a newer one, which it can't if it was away by then.
+   * Finds the most recently submitted job across all homes. The caller may be about to cancel it,
+   * so the lookup fails if an unreachable home could have a newer job. A home that was already
+   * unreachable at the job's submit time is ignored.
    */
   CompletableFuture<Optional<JobView>> newest(String user) {
     List<CompletableFuture<Optional<JobView>>> asked = new ArrayList<>();
@@ -237,7 +244,7 @@ final class ClusterQueries {
             });
   }
 
-  /** The jobs of all homes. */
+  /** Lists the jobs of all homes. */
   CompletableFuture<Page<JobView>> list(ApiRequest request, HomeQuery query, JobReader own) {
     Map<String, String> cursors = cursors(query.after());
     String only = request.text("home").orElse(null);
@@ -273,7 +280,10 @@ final class ClusterQueries {
     return all(parts).thenApply(found -> merge(found, query));
   }
 
-  /** The pages of one home, until there are enough; smaller ones where rows are long. */
+  /**
+   * Fetches pages from one home until the query's limit is reached. Halves the page size if a
+   * response is too large.
+   */
   private CompletableFuture<Page<JobView>> rows(
       NodeName node, ApiRequest request, HomeQuery query, List<JobView> found, int atOnce) {
     ApiRequest part =
@@ -341,8 +351,8 @@ final class ClusterQueries {
           Comparator.nullsLast(Comparator.reverseOrder()));
 
   /**
-   * The queues of several homes as one. Each keeps its own order, which a user may have changed;
-   * the next is the better one of those that are first.
+   * Merges the queues of several homes by repeatedly taking the best head. This preserves each
+   * queue's order, which a user may have changed.
    */
   static List<JobView> inTurn(List<List<JobView>> queues) {
     Comparator<JobView> order = QUEUE.thenComparing(JobView::id);
@@ -360,7 +370,7 @@ final class ClusterQueries {
     return all;
   }
 
-  /** What runs first, then the queue by priority and age. */
+  /** Orders started jobs first, then by priority and submit time. */
   private static final Comparator<JobView> QUEUE =
       Comparator.comparing(
               (JobView job) ->
@@ -370,8 +380,8 @@ final class ClusterQueries {
           .thenComparing(JobView::submitted, Comparator.nullsLast(Comparator.naturalOrder()));
 
   /**
-   * Several jobs by id. What its home does not know is noted; a home that is away or does not
-   * answer is named as missing, for nobody else knows what there is of it.
+   * Looks up several jobs by ID. An unknown job produces a note. An unreachable home is listed as
+   * missing, because no other node knows its jobs.
    */
   CompletableFuture<Page<JobView>> each(
       List<String> ids, Function<String, CompletableFuture<Optional<JobView>>> one) {
@@ -411,7 +421,7 @@ final class ClusterQueries {
     return cause(failure) instanceof ApiException said && said.problem().status() == 404;
   }
 
-  /** Why a home's part is missing, in one line. */
+  /** Returns a one-line reason why a home's results are missing. */
   static String missing(NodeName home, Throwable failure) {
     return cause(failure) instanceof ApiException said
         ? said.getMessage()
@@ -422,7 +432,7 @@ final class ClusterQueries {
     return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
-  /** That a node is away, and since when. */
+  /** Returns a message that says since when the node has been unreachable. */
   String note(MembershipView.Node member) {
     String since =
         member.awaySinceMillis() == 0
@@ -433,7 +443,10 @@ final class ClusterQueries {
     return "node " + member.name() + " is unreachable" + since;
   }
 
-  /** The same, and how much a list of what is to run lacks by it, as far as that is known. */
+  /**
+   * Like {@link #note}, but adds the node's last known number of pending tasks unless only history
+   * was requested.
+   */
   private CompletableFuture<String> lacking(MembershipView.Node away, boolean historyOnly) {
     if (historyOnly) {
       return CompletableFuture.completedFuture(note(away));
@@ -466,7 +479,7 @@ final class ClusterQueries {
     }
   }
 
-  /** All of them, in order, when the last is there. */
+  /** Completes with the results of all futures, in order. */
   static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
         .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());

@@ -10,15 +10,18 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What Linux takes as a program's arguments and environment: what exceeds that would start nowhere,
- * so it is refused at submit. A long command is kept as a script that calls it, which travels as
- * files do, so that books, lists and messages stay small. Pure.
+ * Checks a command against the Linux limits on arguments and environment, so that a command that
+ * could never start is rejected at submit time. A long command is wrapped in a script, which is
+ * transferred like a file, to keep job records, lists and messages small.
  */
 final class CommandArguments {
-  /** One argument or variable with its end: MAX_ARG_STRLEN. */
+  /** The limit for one argument or variable: MAX_ARG_STRLEN minus the terminating NUL. */
   private static final int ONE_BYTES_MOST = 128 * 1024 - 1;
 
-  /** All together: a quarter of the usual stack limit of 8 MiB, and some room for our own. */
+  /**
+   * The total limit: a quarter of the default 8 MiB stack limit, minus space for Mosey's own
+   * variables.
+   */
   private static final int ALL_BYTES_MOST = (2 << 20) - 8 * 1024;
 
   private static final int POINTER_BYTES = 8;
@@ -29,9 +32,9 @@ final class CommandArguments {
   private CommandArguments() {}
 
   /**
-   * Refuses what no kernel would take.
+   * Rejects arguments and environment variables that exceed the kernel's limits.
    *
-   * @throws ApiException 422 with the limit
+   * @throws ApiException 422 with the exceeded limit
    */
   static void check(SubmitRequest request) {
     List<String> entries = request.entries() == null ? List.of() : request.entries();
@@ -75,7 +78,7 @@ final class CommandArguments {
         .orElse(List.of());
   }
 
-  /** Returns how long a line is, which a program gets as {@code MOSEY_ENTRY} too. */
+  /** Checks that a list entry fits into {@code MOSEY_ENTRY}, and returns its length in bytes. */
   static int checkLine(String line, int number) {
     int bytes = bytes(line);
     if (bytes + "MOSEY_ENTRY=".length() > ONE_BYTES_MOST) {
@@ -99,7 +102,10 @@ final class CommandArguments {
     return text == null ? 0 : text.getBytes(StandardCharsets.UTF_8).length;
   }
 
-  /** The script that a long command is kept as; empty when it is short, or a script already. */
+  /**
+   * Returns a wrapper script for a long command, or empty if the command is short, is already a
+   * script or cannot be wrapped.
+   */
   static Optional<String> script(SubmitRequest request) {
     List<String> command = request.command() == null ? List.of() : request.command();
     boolean itself = request.script() == null && request.jar() == null && !command.isEmpty();
@@ -108,18 +114,21 @@ final class CommandArguments {
     }
     List<String> plain = command.stream().map(word -> word.replace(ENTRY, WILD)).toList();
     if (!new CommandTemplate(command).with(WILD).equals(plain)) {
-      return Optional.empty(); // the entry must be quoted for the shell that reads it
+      return Optional.empty(); // The entry needs quoting for a shell in the command.
     }
     StringBuilder text = new StringBuilder("#!/bin/sh\nexec");
     for (String word : command) {
-      // What stands for the entry is the script's own argument, put in as in any other.
+      // The entry placeholder becomes $1, and the entry is passed as the script's argument.
       String quoted = word.replace("'", "'\\''").replace(ENTRY, "'\"$1\"'");
       text.append(" '").append(quoted).append('\'');
     }
     return Optional.of(text.append('\n').toString());
   }
 
-  /** What is left of such a command beside its script: the program's name, and the entry. */
+  /**
+   * Returns the command to store with the wrapper script: the program name and, if it is used, the
+   * entry placeholder.
+   */
   static List<String> besideScript(List<String> command) {
     String program = command.getFirst();
     String name = program.substring(program.lastIndexOf('/') + 1);

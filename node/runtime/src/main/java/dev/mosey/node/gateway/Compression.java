@@ -13,11 +13,11 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Long texts go compressed to whoever can read that: a list of ten thousand processes is a tenth as
- * long then, and a browser asks for one again and again.
+ * Compresses large text responses for clients that accept gzip. This shrinks a list of ten thousand
+ * tasks, which browsers request repeatedly, to a tenth of its size.
  */
 final class Compression {
-  /** What is shorter fits into a few packets anyway. */
+  /** Smaller responses fit into a few packets without compression. */
   private static final int LEAST_BYTES = 4096;
 
   private static final Pattern GZIP =
@@ -26,9 +26,9 @@ final class Compression {
   private Compression() {}
 
   /**
-   * The answer, or the same in fewer bytes.
+   * Compresses the response if the client accepts gzip and the body is large and compressible.
    *
-   * @param accepted the request's {@code Accept-Encoding}, or null
+   * @param accepted the request's {@code Accept-Encoding} header, or null
    */
   static HttpResponse of(HttpResponse answer, String accepted) {
     boolean can = accepted != null && GZIP.matcher(accepted).find();

@@ -9,26 +9,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The newest events, bounded, for those who watch. A place in it is named by the node, its session
- * (which grows with every start) and a number: so a place of another node, or of an earlier life,
- * is known for what it is. Whoever asks after a place that is not in it any more is told to read
- * everything again. Safe to use from every thread.
+ * A bounded log of recent events for event stream clients. A cursor consists of the node name, its
+ * session and a sequence number, so cursors from another node or from before a restart are
+ * recognized. A client whose cursor is no longer in the log is told to reload its state.
+ * Thread-safe.
  */
 final class EventLog {
   /**
-   * One event.
+   * A logged event.
    *
-   * @param number grows by one
-   * @param view what happened
+   * @param number the sequence number, without gaps
+   * @param view the event
    */
   record Entry(long number, EventView view) {}
 
   /**
-   * A part of the log.
+   * The result of a read.
    *
-   * @param items in order
-   * @param place to ask after for what follows
-   * @param missed why everything must be read again, because events before these are lost; or null
+   * @param items the events, in order
+   * @param place the cursor for the next read
+   * @param missed the reason why earlier events were lost and the client must reload, or null
    */
   record Part(List<Entry> items, String place, String missed) {}
 
@@ -39,18 +39,18 @@ final class EventLog {
   private long last;
 
   /**
-   * An empty log.
+   * Creates an empty log.
    *
-   * @param node whose it is
-   * @param session of that node
-   * @param capacity most events that are kept
+   * @param node the name of this node
+   * @param session the node's current session
+   * @param capacity the maximum number of retained events
    */
   EventLog(String node, long session, int capacity) {
     this.prefix = node + "-" + session + "-";
     this.capacity = capacity;
   }
 
-  /** Adds an event and wakes those who wait. */
+  /** Adds an event and wakes waiting readers. */
   void add(EventView event) {
     List<CompletableFuture<Void>> wake;
     synchronized (this) {
@@ -64,23 +64,23 @@ final class EventLog {
     wake.forEach(waiter -> waiter.complete(null));
   }
 
-  /** The place of an event. */
+  /** Returns the cursor of the event with this sequence number. */
   String place(long number) {
     return prefix + number;
   }
 
-  /** The place of the newest event: after it comes what comes from now on. */
+  /** Returns the cursor of the newest event. Reading after it yields only future events. */
   synchronized String now() {
     return place(last);
   }
 
-  /** How many events there were. */
+  /** Returns the total number of events added, including evicted ones. */
   synchronized long count() {
     return last;
   }
 
   /**
-   * What came after a place, at most {@code max}; when there is nothing, waits up to {@code
+   * Returns up to {@code max} events after the cursor. If there are none, waits up to {@code
    * patience}.
    */
   CompletableFuture<Part> after(String place, int max, Duration patience) {

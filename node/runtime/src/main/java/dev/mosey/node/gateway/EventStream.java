@@ -19,30 +19,35 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 
 /**
- * {@code GET /mosey/v1/events}: server-sent events. A client holds a place in the log and nothing
- * else, so it costs the same however slowly it reads: who falls out of the bounded log is told to
- * read everything again and cut off, and so is who reads nothing at all for a while.
+ * Serves {@code GET /mosey/v1/events} as server-sent events. The only state per client is a cursor
+ * into the log, so slow readers use no extra memory. A client that falls behind the bounded log is
+ * told to reload and is disconnected. A client that stops reading is disconnected after a timeout.
  */
 final class EventStream {
   private static final int AT_ONCE = 64;
 
   /**
-   * Bounds.
+   * Limits of the event stream.
    *
-   * @param watchers most clients at once
-   * @param heartbeat between two signs of life
-   * @param patience with a client that reads nothing
+   * @param watchers the maximum number of concurrent clients
+   * @param heartbeat the time between heartbeats
+   * @param patience how long a client may go without reading
    */
   record Settings(int watchers, Duration heartbeat, Duration patience) {}
 
-  /** Who brings the events of other nodes, while somebody watches. */
+  /** Fetches the events of other nodes while clients are watching. */
   @FunctionalInterface
   interface Feed {
-    /** Somebody watches; the answer comes when nothing is missed any more, never a failure. */
+    /**
+     * Signals that a client is watching. The future completes once no further events can be missed,
+     * and never fails.
+     */
     CompletableFuture<Void> wanted();
   }
 
-  /** Where a client is; {@code over} when it is to be cut off. */
+  /**
+   * A client's position in the stream. {@code over} is true if the client is to be disconnected.
+   */
   private record Place(String place, boolean begun, boolean over) {}
 
   private final EventLog log;
@@ -57,7 +62,6 @@ final class EventStream {
     this.settings = settings;
   }
 
-  /** For the metrics. */
   Map<String, Double> metrics() {
     return Map.of(
         "mosey_event_watchers",
@@ -71,8 +75,8 @@ final class EventStream {
   /**
    * Opens a stream.
    *
-   * @param lastId where the client was before, or null
-   * @throws ApiException 503 when too many watch
+   * @param lastId the ID of the last event that the client received, or null
+   * @throws ApiException 503 if too many clients are connected
    */
   CompletionStage<HttpResponse> open(String lastId) {
     if (watchers.get() >= settings.watchers()) {
@@ -92,7 +96,7 @@ final class EventStream {
                             MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(from))));
   }
 
-  /** The bytes for one client. */
+  /** Returns the response body for one client, starting after the given cursor. */
   Source<ByteString, NotUsed> stream(String from) {
     return Source.single(ByteString.fromString("retry: 2000\n\n"))
         .concat(Source.unfoldAsync(new Place(from, false, false), this::next))
@@ -116,7 +120,7 @@ final class EventStream {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     feed.wanted();
-    // The first answer comes at once: it tells the client where it is.
+    // The first read does not wait, so the client learns its position immediately.
     Duration patience = at.begun() ? settings.heartbeat() : Duration.ZERO;
     return log.after(at.place(), AT_ONCE, patience).thenApply(part -> Optional.of(told(at, part)));
   }

@@ -12,10 +12,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What happens, for those who watch. Two bounded logs: {@code own} is what other nodes ask for, the
- * jobs of this home and the moves from this host; {@code all} is what clients of this node follow:
- * the same of every node, and who comes and goes as this node sees it. Safe to use from every
- * thread.
+ * Holds this node's two bounded event logs. The local log, which other nodes poll, has the job
+ * events of this home and the migrations from this host. The cluster log, which clients follow, has
+ * those events from all nodes plus the membership changes that this node observes. Thread-safe.
  */
 public final class Events {
   private final NodeName self;
@@ -25,11 +24,11 @@ public final class Events {
   private Set<NodeName> up = new TreeSet<>();
 
   /**
-   * No events yet.
+   * Creates empty logs.
    *
-   * @param self this node in its present session
-   * @param kept most events that are kept, in each log
-   * @param clock for what has no time of its own
+   * @param self this node and its current session
+   * @param kept the maximum number of events in each log
+   * @param clock provides timestamps for events that have none
    */
   public Events(HostId self, int kept, InstantSource clock) {
     this.self = self.node();
@@ -46,7 +45,7 @@ public final class Events {
     return all;
   }
 
-  /** News of this node's home. */
+  /** Publishes events that originated on this node. */
   public void told(List<EventView> news) {
     for (EventView event : news) {
       own.add(event);
@@ -54,7 +53,7 @@ public final class Events {
     }
   }
 
-  /** A line of this node's move ledger. */
+  /** Publishes an entry of this node's move ledger. */
   public void moved(MoveView move) {
     Instant at = move.at() == null ? clock.instant() : move.at();
     told(
@@ -64,7 +63,7 @@ public final class Events {
                 : EventView.move(at, self.value(), move)));
   }
 
-  /** The membership, whenever it is another one. */
+  /** Publishes an event for each node that has become reachable or unreachable. */
   public synchronized void membership(MembershipView view) {
     Set<NodeName> now = new TreeSet<>();
     for (MembershipView.Node node : view.nodes().values()) {
@@ -81,12 +80,11 @@ public final class Events {
     all.add(EventView.node(event, clock.instant(), self.value(), node.value()));
   }
 
-  /** News of another node. */
   void heard(List<EventView> news) {
     news.forEach(all::add);
   }
 
-  /** Events of another node are lost. */
+  /** Tells clients to reload because events from another node were lost. */
   void missed(NodeName node, String why) {
     all.add(EventView.reread(clock.instant(), node.value(), why));
   }

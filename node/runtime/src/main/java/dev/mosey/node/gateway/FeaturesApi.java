@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** What each node can do, and what all of them can. */
+/** Reports the features of each node and the features common to the whole cluster. */
 final class FeaturesApi {
   private final ClusterQueries everywhere;
   private final Supplier<CompletableFuture<OfNode>> here;
@@ -22,7 +22,6 @@ final class FeaturesApi {
     this.here = here;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "features", (request, none) -> all(request))
         .on(
@@ -54,7 +53,10 @@ final class FeaturesApi {
     return new FeaturesView(items, common(items), page.incomplete());
   }
 
-  /** What all can that let processes in; nothing where there is none. */
+  /**
+   * Returns the features shared by all nodes that run tasks, or no features if there is no such
+   * node.
+   */
   static OfCluster common(List<OfNode> nodes) {
     List<OfNode> hosts = nodes.stream().filter(node -> !listed(node.kinds()).isEmpty()).toList();
     return new OfCluster(

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Adds to {@code mosq why} how a running task uses its home's files. Its host knows that. */
+/**
+ * Adds to {@code mosq why} how a running task uses its home's files, as reported by the task's
+ * host.
+ */
 final class FileAccessExplainer {
   private static final long BLOCKED_MILLIS = 1_000;
   private static final long BYTES_PER_MIB = 1 << 20;
@@ -41,7 +44,10 @@ final class FileAccessExplainer {
     return task == null ? List.of() : List.of(task.usage());
   }
 
-  /** While a task's home is unreachable, adds the host's report to the handler's refusal. */
+  /**
+   * Wraps a handler so that, while a task's home is unreachable, the error includes the host's
+   * report.
+   */
   Api.Handler withoutHome(Api.Handler why) {
     return (request, captures) -> {
       ProcessId id = TaskSelection.parse(captures.getFirst()).process();

@@ -15,23 +15,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Which results of a program that runs are finished: no process has them open for writing, and
- * nothing has changed them for two seconds, since some programs close a file between two parts. The
- * kernel would tell of each close (inotify), but only who watches every directory all the time;
- * here nothing is looked at unless somebody asks.
+ * Finds the finished result files of a running program. A file is finished if no process has it
+ * open for writing and it has been unchanged for two seconds, because some programs close a file
+ * between writes. The check runs only on request; inotify would require watching every directory
+ * all the time.
  */
 final class FinishedFiles {
   private static final Duration QUIET = Duration.ofSeconds(2);
 
-  /** In the flags of an open file: written to, alone or beside reading. */
+  /** The mask {@code O_WRONLY | O_RDWR} for the flags of an open file. */
   private static final int WRITES = 3;
 
   private FinishedFiles() {}
 
   /**
-   * Those of these files that are finished.
+   * Returns the matching files that are finished.
    *
-   * @param known as they were when they were given out: left out
+   * @param known files that were already delivered, which are skipped unless they have changed
    */
   static Set<Named> of(MatchingFiles files, Set<Named> known, Instant now) throws IOException {
     Map<Object, Named> quiet = files.users().as(files.user(), () -> quiet(files, known, now));
@@ -54,7 +54,7 @@ final class FinishedFiles {
     return quiet;
   }
 
-  /** By which the kernel knows a file, whatever it is called where a program runs. */
+  /** Returns the file's device and inode, which identify it in any mount namespace. */
   private static Object key(Path file, LinkOption... how) throws IOException {
     return Files.readAttributes(file, BasicFileAttributes.class, how).fileKey();
   }
@@ -67,7 +67,7 @@ final class FinishedFiles {
             look(process, each, quiet);
           }
         } catch (IOException | DirectoryIteratorException gone) {
-          // It has ended, or is another user's: then none of this is its own.
+          // The process has exited, or belongs to another user and so does not write these files.
         }
       }
     }
@@ -80,7 +80,7 @@ final class FinishedFiles {
         quiet.remove(key);
       }
     } catch (IOException closed) {
-      // Meanwhile; the others are still to be looked at.
+      // The descriptor was closed in the meantime. Continue with the others.
     }
   }
 

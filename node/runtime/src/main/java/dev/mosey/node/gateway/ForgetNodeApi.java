@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.Done;
 
 /**
- * What every node must take the operator's word for, told to all that answer: that a node is gone
- * for good, or that one is in order again.
+ * Broadcasts an operator's decision to all reachable nodes: that a node is permanently gone, or
+ * that a node can be trusted with tasks again.
  */
 final class ForgetNodeApi {
   private static final ApiResponse NO_NEED = new ApiResponse(409, new byte[0]);
@@ -43,7 +43,9 @@ final class ForgetNodeApi {
     this.everywhere = everywhere;
   }
 
-  /** Adds the entries of the table; before those of all verbs of a node. */
+  /**
+   * Registers the routes. Must be called before the wildcard route for node actions is registered.
+   */
   void register(Api api) {
     api.on(
             "POST",
@@ -56,12 +58,12 @@ final class ForgetNodeApi {
 
   private enum What {
     FORGET,
-    /** Who is there now has taken the place of one that is gone. */
+    /** The node that now has this name replaces one that is gone. */
     SUCCEED,
     TRUST
   }
 
-  /** This node is in order again; who was not told. */
+  /** Tells all homes to trust this node again. Returns the nodes that did not acknowledge. */
   CompletableFuture<List<String>> trust(ApiRequest request) {
     return tellAll(request, What.TRUST, self);
   }
@@ -88,7 +90,10 @@ final class ForgetNodeApi {
                         List.of())));
   }
 
-  /** Hosts that were off when the one before was forgotten are told so now; else it is a slip. */
+  /**
+   * Builds the response for a node that is still reachable. The request is valid only if some host
+   * was down when the node's predecessor was forgotten, and has now accepted the replacement.
+   */
   private ApiResponse succeeded(NodeName node, List<String> obeyedIt) {
     List<String> told =
         everywhere.nodes().stream()
@@ -108,7 +113,10 @@ final class ForgetNodeApi {
     return ApiResponse.ok(Map.of("node", node, "message", message, "left", List.of()));
   }
 
-  /** Tells every node that answers; the names of those that then do not, or had no need. */
+  /**
+   * Sends the action to every reachable node. Returns the nodes that failed or had nothing to
+   * change.
+   */
   private CompletableFuture<List<String>> tellAll(ApiRequest request, What what, NodeName node) {
     String path = "/local/" + what.name().toLowerCase(Locale.ROOT) + "/" + node;
     ApiRequest onward = ApiRequest.parse("POST", path, request.user(), null, null);
@@ -136,8 +144,9 @@ final class ForgetNodeApi {
   }
 
   /**
-   * A forgotten node is left out of the members, of whom the host obeys, and of the books. Answers
-   * once all that is durable: a restart must not bring it back.
+   * Applies the action on this node. A forgotten node is removed from the membership, the host's
+   * known homes and the job records. The reply waits until all three changes are durable, so that a
+   * restart cannot bring the node back.
    */
   private CompletableFuture<ApiResponse> here(What what, String name) {
     NodeName node = NodeName.of(name);

@@ -18,17 +18,19 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * What is done with a process by hand and needs no other node: it is frozen, goes on, or is
- * checkpointed. Asked of its home; the answer waits for what comes of it.
+ * Handles the manual actions that need no target node: freeze, resume and checkpoint. The task's
+ * home serves the request and can delay the response until the action completes.
  */
 final class FreezeApi {
-  /** What {@code migrate} takes for these. */
+  /** The {@code migrate} targets that this class handles. */
   static final Set<String> WORDS = Set.of("freeze", "continue", "checkpoint", "chkstop", "chkexit");
 
-  /** A program has its grace to come to a safe point, which is 30 s if nobody says otherwise. */
+  /** Covers the grace period in which a program must reach a safe point, 30 s by default. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** What goes on from the queue may have to wait for room; that is said then. */
+  /**
+   * How long to wait for a resumed task to start before reporting that it is waiting for capacity.
+   */
   private static final Duration START_PATIENCE = Duration.ofSeconds(5);
 
   private static final int NOT_YET = 409;
@@ -44,7 +46,7 @@ final class FreezeApi {
     this.changes = new ProcessFollower(asking);
   }
 
-  /** One wish: what is asked for, of which process, and how it was before. */
+  /** A requested action, its task, and the task's state before the request. */
   private record Wish(
       String word,
       TaskSelection id,
@@ -63,7 +65,7 @@ final class FreezeApi {
     }
   }
 
-  /** Carries out one of {@link #WORDS}, at the process's own home. */
+  /** Executes one of {@link #WORDS}. Must be called on the task's home. */
   CompletableFuture<ApiResponse> carryOut(
       String word, TaskSelection id, String text, boolean waits) {
     long begun = System.nanoTime();
@@ -203,7 +205,10 @@ final class FreezeApi {
     return "frozen".equals(job.state());
   }
 
-  /** Out of its host's memory only once its image is at home. */
+  /**
+   * Waits until the task is frozen. A task that has left its host counts as frozen only once the
+   * home has its image.
+   */
   private CompletableFuture<MigrateResult> frozen(Wish wish) {
     boolean already = isFrozen(wish.before());
     return untilSaved(
@@ -261,7 +266,7 @@ final class FreezeApi {
         .thenApply(
             job -> {
               if (hasEnded(job)) {
-                // Its home has let it go on, and there was little left to do.
+                // The task was resumed and finished almost immediately.
                 return result(
                     wish,
                     job,

@@ -52,19 +52,19 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.ServerBinding;
 
 /**
- * The node's HTTP interface, and its ear for other nodes' gateways. It holds no state of the
- * cluster: it asks the actors of its node, and for what is elsewhere the gateway there.
+ * Serves the node's HTTP API and the calls from other nodes' gateways. The gateway holds no cluster
+ * state: it queries the local actors, or the gateway of the node that has the data.
  */
 public final class Gateway {
   /**
-   * What only the daemon can do: end, and begin another.
+   * Operations on the daemon as a whole.
    *
-   * @param shutDown drains for so long (null: as long as it is set), and ends
-   * @param restart hands over to another one; given its address, or null for the same
-   * @param foresight what the other one, at that address, will find wrong with its settings; empty
-   *     when that can't be known, because it is of another version
+   * @param shutDown drains for the given time (null for the configured time) and exits
+   * @param restart hands over to a new daemon at the given address (null for the current address)
+   * @param foresight returns the configuration problems that a new daemon at the given address
+   *     would find; empty if they cannot be predicted because its version differs
    * @param backup copies the stores into a directory that must not exist yet; blocks
-   * @param adoption opens the books of a lost node's disk
+   * @param adoption opens the job records on a lost node's disk
    */
   public record Daemon(
       Consumer<Duration> shutDown,
@@ -73,26 +73,27 @@ public final class Gateway {
       Consumer<Path> backup,
       Adoption adoption) {}
 
-  /** Opens books whose disk has been moved to this machine. */
+  /** Opens job records whose disk has been moved to this machine. */
   @FunctionalInterface
   public interface Adoption {
     /**
-     * Returns when the home is up again; blocks.
+     * Blocks until the adopted home is up.
      *
-     * @param directory the lost node's data directory, as it is reached here
-     * @return whose books they are
-     * @throws dev.mosey.node.store.StoreException in one line, when they can't be opened
+     * @param directory the local path of the lost node's data directory
+     * @return the name of the adopted home
+     * @throws dev.mosey.node.store.StoreException with a one-line message if the job records cannot
+     *     be opened
      */
     NodeName adopt(Path directory);
   }
 
   /**
-   * The other actors of the node.
+   * The actors that the gateway queries.
    *
-   * @param home its books
-   * @param scheduler its placement and moves
-   * @param loads its loads and tunes
-   * @param host what runs there
+   * @param home owns the job records
+   * @param scheduler decides placement and migration
+   * @param loads tracks loads and tunes
+   * @param host runs tasks
    */
   public record Actors(
       ActorRef<Home.Command> home,
@@ -101,11 +102,11 @@ public final class Gateway {
       ActorRef<ProcessHost.Command> host) {}
 
   /**
-   * The blobs of this node.
+   * Access to this node's blobs.
    *
-   * @param here where they are kept
-   * @param fetcher brings those of other nodes there
-   * @param files how large a directory may be that is carried between nodes
+   * @param here the local store
+   * @param fetcher copies blobs from other nodes into the local store
+   * @param files the size limits for a directory that is transferred between nodes
    */
   public record Blobs(BlobStore here, BlobFetcher fetcher, DirectoryImage.Bounds files) {
     boolean has(Blob blob) {
@@ -114,29 +115,29 @@ public final class Gateway {
   }
 
   /**
-   * What the node hands to its gateway.
+   * The dependencies of the gateway.
    *
-   * @param actors of this node
-   * @param post to other nodes
-   * @param cluster this node's part in it: who belongs to it, and who is forgotten
-   * @param events what happens, for those who watch
-   * @param blobs this node's
-   * @param output this node's
-   * @param history of this node's home
-   * @param takesNewWork whether its disk has room for new jobs
+   * @param actors this node's actors
+   * @param post sends messages to other nodes
+   * @param cluster provides the membership and forgets nodes
+   * @param events the event logs
+   * @param blobs this node's blobs
+   * @param output the stored task output
+   * @param history the finished jobs of this home
+   * @param takesNewWork whether the disk has space for new jobs
    * @param keepsBooks whether this node is a home
-   * @param features what this node can do
-   * @param key the cluster's
-   * @param sharing whether several people share the cluster
-   * @param owner whose processes these are when a request does not say
-   * @param hosts under which names and addresses the interface may be asked
-   * @param settings bounds
-   * @param clock for begin times
-   * @param daemon what only the daemon as a whole can do
-   * @param probe measures what images take
+   * @param features the features that this node supports
+   * @param key the cluster key
+   * @param sharing the multi-user settings
+   * @param owner the user for requests that do not name one
+   * @param hosts the host names and addresses for which requests are accepted
+   * @param settings limits and defaults
+   * @param clock the wall clock, e.g. for begin times
+   * @param daemon operations on the daemon as a whole
+   * @param probe measures image transfer times
    * @param attached the streams of attached programs
-   * @param data its data directory
-   * @param users whose files it reads
+   * @param data the node's data directory
+   * @param users accesses files with a user's permissions
    * @param isDeputy whether this node stands in for a lost home
    * @param files exports and mounts the files of jobs
    */
@@ -178,7 +179,7 @@ public final class Gateway {
   private final Api api = new Api();
   private final HttpServer server;
 
-  /** Wires the table of requests; binds nothing yet. {@code blocking} runs what waits for disks. */
+  /** Builds the route table without binding the port. {@code blocking} runs blocking disk I/O. */
   public Gateway(ActorSystem<?> system, Parts parts, Executor blocking) {
     GatewaySettings settings = parts.settings();
     NodeName self = parts.post().self().node();
@@ -308,8 +309,8 @@ public final class Gateway {
   }
 
   /**
-   * The interface is open, at this address, and the books with this identity: lists of nodes say so
-   * from now on.
+   * Publishes the API's URL and the identity of the job records in node listings, once both are
+   * open.
    */
   public void opened(String url, BooksId books) {
     nodes.opened(url, books);
@@ -317,16 +318,16 @@ public final class Gateway {
   }
 
   /**
-   * Binds the port; {@code tls} is asked with each connection, null for plain HTTP. Fails when the
-   * port is in use.
+   * Binds the port, and fails if it is in use. {@code tls} is called for each connection; null
+   * means plain HTTP.
    */
   public CompletionStage<ServerBinding> bind(String host, int port, Supplier<SSLContext> tls) {
     return server.bind(host, port, tls);
   }
 
   /**
-   * What became of a job of another home on which one of this home hangs; empty while it has not
-   * ended, or when its home does not answer.
+   * Fetches the outcome of a job at another home on which a local job depends. The result is empty
+   * if the job has not finished or its home returns an error.
    */
   public CompletionStage<Optional<BooksCommand.DependencyEnded>> dependency(JobId job) {
     ApiRequest question = ApiRequest.parse("GET", "/local/dependency/" + job, "", null, null);
@@ -339,7 +340,10 @@ public final class Gateway {
                     : Optional.empty());
   }
 
-  /** The results that a process of this home has finished, those in that image left out. */
+  /**
+   * Fetches the finished result files of a task of this home, excluding those in the image {@code
+   * after}.
+   */
   public CompletionStage<Optional<FinishedResults.Found>> finished(
       ProcessId id, String user, Blob after) {
     String path = "/jobs/" + id + "/finished" + (after == null ? "" : "?after=" + after.sha256());
@@ -351,7 +355,7 @@ public final class Gateway {
                     : Optional.empty());
   }
 
-  /** Where a process is and whether it has ended; a failure when its home does not answer. */
+  /** Looks up a task's host and finish time. Fails if the task's home does not respond. */
   public CompletionStage<Optional<TaskOutcome>> fate(ProcessId id) {
     return jobs.find(id)
         .thenApply(
@@ -374,7 +378,10 @@ public final class Gateway {
                         () -> new ApiException(409, "not_ended", job + " has not finished", null)));
   }
 
-  /** A call of another node, or the answer to one of ours; may be called by any thread. */
+  /**
+   * Handles a call from another node or the reply to a call from this node. May be called from any
+   * thread.
+   */
   public void received(Envelope envelope) {
     switch (envelope.message()) {
       case Call call -> {

@@ -7,24 +7,25 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Bounds of the HTTP interface.
+ * Limits and defaults of the HTTP API.
  *
- * @param bodyBytesMax largest body of a request, uploads of blobs excepted
- * @param bodyTimeout how long a request's body may take to arrive
- * @param askTimeout how long an actor of this node may take to answer
- * @param callTimeout how long another node may take to answer
- * @param leaseShort lease of what resumes cheaply, when a submit does not say
- * @param leaseLong lease of a command that would lose its work
- * @param grace between SIGTERM and SIGKILL, when a submit does not say
- * @param commandsMove how commands move, when a submit does not say
- * @param files whether hosts must share the working directory, when a submit does not say
- * @param eventsKept most events that are kept for those who come back
- * @param eventWatchers most clients that follow the events at once
- * @param eventHeartbeat between two signs of life on a stream of events
- * @param eventPatience a client that reads nothing for so long is cut off
- * @param engines programs that are looked for and told of
- * @param keyOverlap how long the old key is accepted when all nodes show a new one
- * @param links how the ways to other nodes are measured
+ * @param bodyBytesMax the maximum request body size, except for blob uploads
+ * @param bodyTimeout how long to wait for more data of a request body
+ * @param askTimeout how long to wait for a local actor's reply
+ * @param callTimeout how long to wait for another node's reply
+ * @param leaseShort the default lease for tasks that are cheap to resume
+ * @param leaseLong the default lease for commands that would lose their progress
+ * @param grace the default time between SIGTERM and SIGKILL
+ * @param commandsMove the default migration mode for commands
+ * @param files the default for whether hosts must share the working directory
+ * @param eventsKept how many events are retained for reconnecting clients
+ * @param eventWatchers the maximum number of concurrent event stream clients
+ * @param eventHeartbeat the time between heartbeats on an event stream
+ * @param eventPatience how long a client may go without reading before it is disconnected
+ * @param engines the programs to detect and report as features
+ * @param keyOverlap how long the old key is still accepted after all nodes have switched to a new
+ *     one
+ * @param links the settings for measuring links to other nodes
  */
 public record GatewaySettings(
     long bodyBytesMax,
@@ -44,11 +45,11 @@ public record GatewaySettings(
     Duration keyOverlap,
     Links links) {
   /**
-   * How the ways to other nodes are measured: {@code mosd.gateway.links}.
+   * Settings for measuring the links to other nodes ({@code mosd.gateway.links}).
    *
-   * @param every how old figures get before they are measured again; 0 = only when asked for
-   * @param pause shortest time between two measurements of a node
-   * @param bytes of the made-up image
+   * @param every the age at which a measurement is repeated; 0 means only on request
+   * @param pause the minimum time between two measurements by a node
+   * @param bytes the size of the synthetic test image
    */
   public record Links(Duration every, Duration pause, int bytes) {
     static Links read(ConfigSection section) {
@@ -69,7 +70,7 @@ public record GatewaySettings(
     };
   }
 
-  /** Reads {@code mosd.gateway}; what is wrong is told to the section. */
+  /** Reads {@code mosd.gateway} and reports errors through the section. */
   public static GatewaySettings read(ConfigSection section) {
     return new GatewaySettings(
         section.bytes("body-bytes", 4 * 1024, 64 * 1024 * 1024),

@@ -14,22 +14,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * What {@code /alive}, {@code /ready} and {@code /health} say. Alive is a node whose interface
- * answers: nothing that time may mend makes it dead. Ready is one that is Up in a cluster and whose
- * books are open: only then is work sent to it done. Health says what is wrong, also what does not
- * stop it.
+ * Implements {@code /alive}, {@code /ready} and {@code /health}. A node is alive whenever its API
+ * responds, so transient problems never fail the liveness check. It is ready when it is Up in a
+ * cluster and its job records are open. The health check lists all problems, including those that
+ * do not affect readiness.
  */
 final class Health {
   /**
-   * Where it looks.
+   * The inputs of the checks.
    *
    * @param self this node
-   * @param membership its status in the cluster in Pekko's word, {@code up} in lower case; or null
-   *     while it has joined none
-   * @param cluster who belongs to it
-   * @param books how the books are; fails when the home does not answer in time
-   * @param takesNewWork whether the disk has room for new jobs
-   * @param supervision {@code native}, or {@code weak: why}
+   * @param membership the node's Pekko member status in lower case, such as {@code up}, or null
+   *     before it joins a cluster
+   * @param cluster the current membership
+   * @param books the condition of the job records; fails if the home does not reply in time
+   * @param takesNewWork whether the disk has space for new jobs
+   * @param supervision {@code native} or {@code weak: REASON}
    */
   record Sources(
       NodeName self,
@@ -40,12 +40,12 @@ final class Health {
       String supervision) {}
 
   /**
-   * Something that is wrong.
+   * A health problem.
    *
-   * @param code stable word for programs
-   * @param message one line
-   * @param hint what to do, or null
-   * @param ready whether the node is ready in spite of it
+   * @param code a stable, machine-readable code
+   * @param message a one-line description
+   * @param hint how to fix the problem, or null
+   * @param ready whether the node is ready despite the problem
    */
   record Finding(String code, String message, String hint, boolean ready) {}
 
@@ -55,12 +55,12 @@ final class Health {
     this.sources = sources;
   }
 
-  /** Always 200. */
+  /** Always returns 200. */
   ApiResponse alive() {
     return ApiResponse.ok(Map.of("status", "alive", "node", sources.self()));
   }
 
-  /** 200 or 503; the future never fails. */
+  /** Returns 200 if the node is ready and 503 otherwise. The future never fails. */
   CompletableFuture<ApiResponse> ready() {
     return findings()
         .thenApply(
@@ -75,7 +75,10 @@ final class Health {
                     .orElse(ApiResponse.ok(Map.of("status", "ready", "node", sources.self()))));
   }
 
-  /** 200, or 503 when the node is not ready, with everything that is wrong; never fails. */
+  /**
+   * Lists all problems, with status 200 if the node is ready and 503 otherwise. The future never
+   * fails.
+   */
   CompletableFuture<ApiResponse> health() {
     return findings()
         .thenApply(

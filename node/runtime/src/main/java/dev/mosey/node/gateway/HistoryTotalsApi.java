@@ -19,9 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** {@code history?sum=user,month}: what has ended, counted where it is kept. */
+/**
+ * Serves {@code history?sum=user,month}. Each home aggregates its own finished jobs, and this class
+ * merges the totals.
+ */
 final class HistoryTotalsApi {
-  /** So many different sums one answer may have. */
+  /** The maximum number of groups in one response. */
   private static final int SUMS_MOST = 100_000;
 
   private static final TypeReference<Page<SumView>> PAGE = new TypeReference<>() {};
@@ -36,7 +39,10 @@ final class HistoryTotalsApi {
     this.federation = federation;
   }
 
-  /** The sums of this home, in parts, or those of all homes, whole. */
+  /**
+   * Returns one page of this home's totals for the local scope, or the complete totals of all
+   * homes.
+   */
   CompletableFuture<Page<SumView>> sums(ApiRequest request, HomeQuery query) {
     List<String> keys = keys(request);
     if (JobQueries.oneOf(request, "scope", "cluster", "local").equals("local")) {
@@ -64,7 +70,7 @@ final class HistoryTotalsApi {
     return keys.stream().distinct().toList();
   }
 
-  /** What one home has, or why that is missing. */
+  /** The totals of one home, or the reason why they are missing. */
   private record Part(NodeName home, Sums sums, String missing) {}
 
   private CompletableFuture<Part> part(
@@ -148,7 +154,7 @@ final class HistoryTotalsApi {
     }
   }
 
-  /** Sums by their keys. */
+  /** Accumulates totals by grouping keys. */
   private static final class Sums {
     private final Map<SortedMap<String, String>, SumView> byKeys = new HashMap<>();
 

@@ -35,8 +35,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Reads this node's home: what lives from its books, what has ended from its history, what was
- * written from its output.
+ * Reads this node's home: active jobs from the job records, finished jobs from the history, and
+ * output from the output store.
  */
 final class HomeReader implements JobReader {
   private static final String HISTORY_PLACE = "h:";
@@ -75,8 +75,9 @@ final class HomeReader implements JobReader {
   }
 
   /**
-   * What became of a job on which another hangs; empty as long as that may change. The history
-   * alone would not do: of what has just ended it knows nothing yet, or not of all elements.
+   * Returns the outcome of a job on which another job depends, or empty while the outcome can still
+   * change. The history alone is not enough, because it may not yet include tasks that have just
+   * finished.
    */
   CompletableFuture<Optional<BooksCommand.DependencyEnded>> dependency(JobId job) {
     return asking
@@ -146,14 +147,17 @@ final class HomeReader implements JobReader {
   }
 
   private static Page<JobView> together(List<JobView> live, Page<JobView> ended) {
-    // What ended between the two looks is in both.
+    // A job that finished between the two reads appears in both lists.
     Map<String, JobView> items = new LinkedHashMap<>();
     live.forEach(job -> items.put(job.id(), job));
     ended.items().forEach(job -> items.put(job.id(), job));
     return new Page<>(List.copyOf(items.values()), ended.next(), null, null);
   }
 
-  /** Rows of the history; the arrays that still live are asked for once, before. */
+  /**
+   * Lists rows of the history. Arrays that are still active are fetched from the job records once,
+   * up front.
+   */
   private CompletableFuture<Page<JobView>> ended(HomeQuery query, String place, int limit) {
     record Live(Map<JobId, JobView> arrays, List<HistoryRow> unwritten) {}
     return asking
@@ -275,7 +279,10 @@ final class HomeReader implements JobReader {
                                 why, known.spec().flatMap(DirectoryRules::confinement))));
   }
 
-  /** Where it could run: asked only of what waits for room, or of a node that was named. */
+  /**
+   * Evaluates the nodes on which the task could run, but only if it is waiting for capacity or a
+   * node was specified.
+   */
   private CompletableFuture<List<Candidate>> candidates(
       JobView view,
       JobId job,

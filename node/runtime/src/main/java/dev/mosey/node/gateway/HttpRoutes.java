@@ -20,7 +20,10 @@ import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Puts the HTTP server together: the table, health, metrics, events, uploads, the live page. */
+/**
+ * Assembles the HTTP server from the API routes, health checks, metrics, event stream, uploads and
+ * web page.
+ */
 final class HttpRoutes {
   private static final Duration INSPECT_PATIENCE = Duration.ofSeconds(1);
   private static final ContentType METRICS =
@@ -59,7 +62,7 @@ final class HttpRoutes {
             new ManagementRoutes(system, parts.cluster()::system)));
   }
 
-  /** Who has which token. */
+  /** Returns a function that maps a token to its principal. */
   private static Function<String, Optional<Principal>> people(Gateway.Parts parts) {
     return token -> {
       if (parts.key().isToken(token)) {
@@ -158,7 +161,7 @@ final class HttpRoutes {
             parts.features().supervision()));
   }
 
-  /** This node's status as the cluster has it; null while it has joined none. */
+  /** Returns this node's member status, or null if it has not joined a cluster. */
   private static String status(ActorSystem<?> cluster) {
     if (cluster == null || cluster.getWhenTerminated().toCompletableFuture().isDone()) {
       return null;

@@ -46,9 +46,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's one HTTP port: Mosey's interface, Pekko Management's routes, health and metrics. Turns
- * HTTP into {@link ApiRequest} and back; decides nothing. Whatever is wrong with a request, its
- * answer is problem+json with one line.
+ * Serves the node's single HTTP port: the Mosey API, Pekko Management routes, health checks and
+ * metrics. Converts HTTP requests to {@link ApiRequest}s and the responses back. Every error is
+ * returned as problem+json with a one-line message.
  */
 final class HttpServer {
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
@@ -56,7 +56,7 @@ final class HttpServer {
   private static final String MANAGEMENT = "/cluster/";
   private static final int WORD_MAX = 200;
 
-  /** Longer than {@code pekko.http.server.idle-timeout}, which ends what nobody will continue. */
+  /** Longer than {@code pekko.http.server.idle-timeout}, which closes abandoned connections. */
   static final Duration PAUSE_MAX = Duration.ofMinutes(3);
 
   private static final ContentType PROBLEM =
@@ -65,25 +65,25 @@ final class HttpServer {
           .toContentType();
 
   /**
-   * What the server needs.
+   * Limits for request bodies.
    *
-   * @param bodyBytesMax largest body of a request, blobs excepted
-   * @param bodyTimeout how long a request's body may take to arrive
+   * @param bodyBytesMax the maximum body size, except for blobs
+   * @param bodyTimeout how long to wait for more data of a body
    */
   record Settings(long bodyBytesMax, Duration bodyTimeout) {}
 
   /**
-   * What is served.
+   * The handlers to which the server dispatches.
    *
-   * @param api below {@code /mosey/v1}
-   * @param access lets people's requests to it pass, or not
+   * @param api the routes under {@code /mosey/v1}
+   * @param access authorizes API requests
    * @param timer measures the duration of API requests
-   * @param uploads of blobs
-   * @param attached the streams of attached programs
-   * @param pages by exact path, to be read by anyone who may
-   * @param page the live page
-   * @param events opens a stream of events, after the id that the client has read last, or null
-   * @param management Pekko Management's routes
+   * @param uploads receives blobs
+   * @param attached serves the streams of attached programs
+   * @param pages the read-only monitoring endpoints, by exact path
+   * @param page the web page
+   * @param events opens an event stream after the client's last event ID, which may be null
+   * @param management the Pekko Management routes
    */
   record Routes(
       Api api,
@@ -116,8 +116,8 @@ final class HttpServer {
   }
 
   /**
-   * Binds the port; {@code tls} is asked with each connection, null for plain HTTP. The future
-   * fails when the port is in use.
+   * Binds the port, and fails if it is in use. {@code tls} is called for each connection; null
+   * means plain HTTP.
    */
   CompletionStage<ServerBinding> bind(String host, int port, Supplier<SSLContext> tls) {
     ServerBuilder server = Http.get(system).newServerAt(host, port);
@@ -197,7 +197,7 @@ final class HttpServer {
     return body(request).thenCompose(body -> answer(who, parse(who, request, path, body)));
   }
 
-  /** Who has the cluster's key may speak for anybody; all others are who they are. */
+  /** A holder of the cluster key may act as any user. All other principals act as themselves. */
   private Principal speaker(Principal known, String named) {
     return known.holdsKey() ? Principal.withKey(named == null ? owner : named) : known;
   }
@@ -221,8 +221,8 @@ final class HttpServer {
   }
 
   /**
-   * The body. One that is too large is read to its end all the same, and dropped: most clients look
-   * for an answer only when they have sent everything.
+   * Reads the request body. An oversized body is drained and discarded, because most clients read
+   * the response only after they have sent everything.
    */
   private CompletionStage<byte[]> body(HttpRequest request) {
     if (request.entity() instanceof HttpEntity.Strict strict) {
@@ -271,7 +271,7 @@ final class HttpServer {
     }
   }
 
-  /** A body is JSON; one that does not say what it is is taken for it. */
+  /** Requires a JSON body. A body without a content type is assumed to be JSON. */
   private static void checkType(HttpRequest request) {
     ContentType type = request.entity().getContentType();
     boolean none = request.entity().isKnownEmpty() || type.equals(ContentTypes.NO_CONTENT_TYPE);
@@ -297,7 +297,7 @@ final class HttpServer {
     String query = request.getUri().rawQueryString().map(q -> "?" + q).orElse("");
     String raw = request.getUri().getPathString();
     String target = (raw.startsWith(PREFIX) ? raw : path).substring(PREFIX.length()) + query;
-    // What can be read can be asked about; Pekko leaves the body out.
+    // HEAD is handled as GET, and Pekko omits the response body.
     String method = request.method().value();
     return ApiRequest.parse(
         method.equals("HEAD") ? "GET" : method,
@@ -307,7 +307,10 @@ final class HttpServer {
         body);
   }
 
-  /** A header that is kept: bounded, and fit to be printed; null when it is absent or blank. */
+  /**
+   * Returns a header that is safe to store and print, or null if it is absent or blank. Rejects
+   * overlong values and control characters.
+   */
   private static String word(HttpRequest request, String name) {
     String value = header(request, name);
     if (value == null || value.isBlank()) {
@@ -328,7 +331,8 @@ final class HttpServer {
 
   private CompletionStage<HttpResponse> answer(Requester who, ApiRequest request) {
     if (request.path().stream().findFirst().filter("local"::equals).isPresent()) {
-      // That is for other nodes' calls alone, however it is spelt.
+      // These routes are only for calls between nodes. Checking the decoded path covers every
+      // encoding.
       throw nothing(PREFIX + "/" + String.join("/", request.path()));
     }
     boolean output =
@@ -383,7 +387,7 @@ final class HttpServer {
             "search the node's log for event=request-failed"));
   }
 
-  /** Output travels between nodes as JSON and leaves the cluster as plain bytes. */
+  /** Converts task output from JSON, as sent between nodes, to raw bytes for the client. */
   private static HttpResponse output(ApiResponse response) {
     OutputPart part = Json.parse(response.body(), OutputPart.class);
     List<HttpHeader> headers = new ArrayList<>();
@@ -397,7 +401,7 @@ final class HttpServer {
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_OCTET_STREAM, part.bytes()));
   }
 
-  /** As JSON, or as problem+json. */
+  /** Converts an API response to JSON, or to problem+json if it is an error. */
   static HttpResponse json(ApiResponse response) {
     ContentType type = response.status() >= 400 ? PROBLEM : ContentTypes.APPLICATION_JSON;
     HttpResponse answer =
@@ -421,7 +425,7 @@ final class HttpServer {
     };
   }
 
-  /** JSON that is no problem+json, whatever its status. */
+  /** Converts an API response to plain JSON regardless of its status. */
   static HttpResponse plainJson(ApiResponse response) {
     return HttpResponse.create()
         .withStatus(StatusCodes.get(response.status()))
@@ -441,8 +445,8 @@ final class HttpServer {
   }
 
   /**
-   * The stream of a request's body as blocking input, for whoever reads it on a thread that may
-   * block. A client may pause for as long as Pekko keeps its connection.
+   * Returns the request body as a stream, which must be read on a thread that may block. The client
+   * may pause for as long as Pekko keeps the connection open.
    */
   static java.io.InputStream input(HttpRequest request, ActorSystem<?> system) {
     return request
@@ -452,7 +456,6 @@ final class HttpServer {
         .runWith(StreamConverters.asInputStream(PAUSE_MAX), system);
   }
 
-  /** Its answer may take longer than others: it is not given up for that. */
   static void unhurried(HttpRequest request) {
     request
         .getHeader(TimeoutAccess.class)

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Puts the id of a job wherever a request has its {@link JobNumber}. */
+/** Replaces each {@link JobNumber} in a request with the job's ID. */
 final class JobNumbers {
   private static final List<String> DEPENDENCIES = List.of("after", "after_any", "after_each");
 
@@ -24,9 +24,9 @@ final class JobNumbers {
   private final Function<ProcessId, CompletableFuture<Optional<JobView>>> find;
 
   /**
-   * Numbers of the jobs of these homes.
+   * Creates a resolver for the jobs of the given homes.
    *
-   * @param find asks the home of a job for it; only where a number can mean two
+   * @param find looks up a job at its home; called only if a number is ambiguous
    */
   JobNumbers(
       NodeName self,
@@ -37,7 +37,7 @@ final class JobNumbers {
     this.find = find;
   }
 
-  /** The request with ids in its path, or in its list of {@code ids}. */
+  /** Resolves job numbers in the request's path or {@code ids} parameter. */
   CompletableFuture<ApiRequest> named(ApiRequest request) {
     List<String> path = request.path();
     String ids = request.query().getOrDefault("ids", "");
@@ -51,7 +51,7 @@ final class JobNumbers {
               });
     }
     if (isNumber(ids) || ids.contains(",") && Stream.of(ids.split(",")).anyMatch(this::isNumber)) {
-      // What no home can have is asked of this one, which says so.
+      // A number that matches no home is looked up at this home, which reports it as unknown.
       return ClusterQueries.all(
               Stream.of(ids.split(","))
                   .map(each -> id(each).thenApply(id -> id.orElse(self + "." + each)))
@@ -61,7 +61,7 @@ final class JobNumbers {
     return CompletableFuture.completedFuture(request);
   }
 
-  /** A submit with ids in what it waits for; empty when it has them already. */
+  /** Resolves job numbers in a submit's dependencies. Returns empty if there are none. */
   Optional<CompletableFuture<ApiRequest>> dependencies(ApiRequest submit, List<String> typed) {
     if (typed.stream().noneMatch(this::isNumber)) {
       return Optional.empty();
@@ -108,7 +108,10 @@ final class JobNumbers {
         "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
-  /** The id that is meant; the same where it is none by number. */
+  /**
+   * Resolves a job number to an ID, or to empty if no job matches. Any other text is returned
+   * unchanged.
+   */
   private CompletableFuture<Optional<String>> id(String text) {
     if (!isNumber(text)) {
       return CompletableFuture.completedFuture(Optional.of(text));

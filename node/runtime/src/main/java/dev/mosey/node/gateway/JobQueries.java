@@ -8,16 +8,17 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Reads from the parameters of a request which jobs a list is to have. */
+/** Parses the query parameters of a job listing. */
 final class JobQueries {
-  /** Largest page. */
+  /** The maximum page size. */
   private static final int LIMIT_MAX = 10_000;
 
   private JobQueries() {}
 
   /**
-   * Says by name whose jobs {@code mine=true} wants, so that every home understands it: one that
-   * passed over the word would give everybody's, and whoever asks may be about to end them.
+   * Translates {@code mine=true} into a {@code user} filter, which every home understands. A home
+   * that ignored {@code mine} would return all users' jobs, and the caller may be about to cancel
+   * them.
    */
   static ApiRequest named(ApiRequest request) {
     return request.flag("mine") ? request.with("user", request.user()) : request;
@@ -47,7 +48,7 @@ final class JobQueries {
         request.text("after").orElse(null));
   }
 
-  /** A word that must be one of these; the first when it is absent. */
+  /** Returns a parameter that must have one of the given values. The first value is the default. */
   static String oneOf(ApiRequest request, String name, String... words) {
     String word = request.text(name).orElse(words[0]);
     if (!List.of(words).contains(word)) {
@@ -67,7 +68,7 @@ final class JobQueries {
     }
   }
 
-  /** The same with another bound and place to begin. */
+  /** Returns a copy of the query with a different limit and cursor. */
   static HomeQuery page(HomeQuery query, int most, String from) {
     return new HomeQuery(
         query.states(),

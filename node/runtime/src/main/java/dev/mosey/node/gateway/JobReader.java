@@ -16,43 +16,52 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What the gateway reads of its own node's home, live and ended alike. */
+/** The gateway's read access to the active and finished jobs of the local home. */
 interface JobReader {
-  /** A job, with {@code element} -1; or one of its tasks, by array index. */
+  /** Finds a task by array index, or the whole job if {@code element} is -1. */
   CompletableFuture<Optional<JobView>> find(JobId job, int element);
 
-  /** Whether output of it is still to be copied to a file; false once that was tried. */
+  /**
+   * Returns true if the task's output still has to be copied to a file, and false once the copy has
+   * been attempted.
+   */
   CompletableFuture<Boolean> copies(JobId job, int element);
 
-  /** The job that was submitted last; empty when there was none, or nothing is left of it. */
+  /** Returns the most recently submitted job, or empty if there is none or it has been purged. */
   CompletableFuture<Optional<JobView>> newest();
 
-  /** The indices of a job's tasks; empty for a job of one task or none at all. */
+  /**
+   * Returns the task indices of an array, or empty if the job is not an array or does not exist.
+   */
   CompletableFuture<Optional<ArraySpec>> array(JobId job);
 
-  /** The tasks of an array of this home by their states. */
+  /** Returns the tasks of a local array, grouped by state. */
   CompletableFuture<Map<State, TaskRangeSet>> tasks(JobView array);
 
   /**
-   * A page of the jobs of this home: what lives, then, when wanted, what has ended; or that alone.
+   * Returns a page of this home's jobs: active jobs first, then finished jobs if requested. With
+   * {@code historyOnly}, returns only finished jobs.
    */
   CompletableFuture<Page<JobView>> list(HomeQuery query, boolean historyOnly);
 
-  /** Counts what has ended at this home, as {@link JobHistory#sums}; next gives the next part. */
+  /** Returns a page of totals over this home's finished jobs. See {@link JobHistory#sums}. */
   CompletableFuture<Page<SumView>> sums(HomeQuery query, List<String> keys);
 
   /**
-   * Why a task waits, stays or moved; for a whole array the first that waits, else the first that
-   * runs.
+   * Explains why a task is pending, is not migrating or has migrated. For a whole array, explains
+   * the first pending task, or else the first running one.
    *
-   * @param node of which it is to be said whether it could run there; empty: of all, if it waits
-   *     for room
+   * @param node the node to evaluate as a host; if empty, all nodes are evaluated for a task that
+   *     is waiting for capacity
    */
   CompletableFuture<Optional<WhyView>> why(JobId job, int element, Optional<NodeName> node);
 
-  /** Why the queue of this home stands: about the first that waits; nothing when none does. */
+  /**
+   * Explains why the first task in this home's queue is pending. The list is empty if no task is
+   * pending.
+   */
   CompletableFuture<List<WhyView>> queue();
 
-  /** A part of its kept output. */
+  /** Reads a chunk of a task's stored output. */
   CompletableFuture<Optional<OutputPart>> output(JobId job, int element, OutputQuery query);
 }

@@ -23,15 +23,15 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * Everything about jobs: lists, one job, the verbs of the queue, waiting, output, why. A request
- * about a job of another home is passed on to it.
+ * Serves the job routes: listing, lookup, queue actions, waiting, output and explanations. A
+ * request for a job of another home is forwarded to that home.
  */
 final class JobsApi {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
   private static final int SIGNAL_MAX = 64;
   private static final int OUTPUT_MAX = 32 * 1024;
 
-  /** What a list of jobs can be asked for. */
+  /** The query parameters that job listings accept. */
   private static final String[] LIST = {
     "ids",
     "state",
@@ -73,7 +73,6 @@ final class JobsApi {
     this.whyMoved = new MigrationExplainer(asking, everywhere);
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     whyMoved.register(api);
     whyFiles.register(api);
@@ -172,7 +171,10 @@ final class JobsApi {
     return node.value().equals(job.host());
   }
 
-  /** Whether the balancer leaves it alone for its size; known once it has a checkpoint. */
+  /**
+   * Returns true if the task is too large for automatic migration. The size is known only once the
+   * task has a checkpoint.
+   */
   static boolean isLarge(JobView job, double most) {
     return job.cantMove() == null && job.checkpoint() != null && job.checkpoint().bytes() > most;
   }
@@ -211,7 +213,7 @@ final class JobsApi {
     return everywhere.list(request, query, reader);
   }
 
-  /** A process as its home shows it, whichever that is; a failure when that does not answer. */
+  /** Looks up a task at its home, local or remote. Fails if the home does not respond. */
   CompletableFuture<Optional<JobView>> find(ProcessId id) {
     return CompletableFuture.completedFuture(id.toString()).thenCompose(this::one);
   }
@@ -224,7 +226,10 @@ final class JobsApi {
     return everywhere.find(id.job().home(), text, "");
   }
 
-  /** The newest job of this home, in whatever state; of all homes where this node is none. */
+  /**
+   * Returns this home's newest job in any state or, if this node is not a home, the newest job in
+   * the cluster.
+   */
   private CompletableFuture<ApiResponse> newest(String user) {
     return (everywhere.keepsBooks() ? reader.newest() : everywhere.newest(user))
         .thenApply(
@@ -340,7 +345,7 @@ final class JobsApi {
     return askHome(command).thenCompose(reply -> answer(id, reply));
   }
 
-  /** What the home answers to a command, after its sync. */
+  /** Sends a command to the local home, which replies after syncing to disk. */
   CompletableFuture<BooksReply> askHome(BooksCommand command) {
     return asking.ask(asking.actors().home(), replyTo -> new Home.Ask(command, replyTo));
   }
@@ -364,7 +369,7 @@ final class JobsApi {
     };
   }
 
-  /** The books' refusal as an answer of the interface. */
+  /** Converts a refusal by the home to an API error. */
   static ApiException refusal(BooksReply.Refused refused) {
     int status =
         switch (refused.code()) {
@@ -388,7 +393,10 @@ final class JobsApi {
         .thenApply(seen -> ApiResponse.ok(seen.job()));
   }
 
-  /** A job, and whether it is over: ended, and its output where its user wants it. */
+  /**
+   * A job and whether it is complete, which means that it has finished and no copy of its output to
+   * a file is pending.
+   */
   private record Seen(JobView job, boolean over) {}
 
   private CompletableFuture<Seen> seen(TaskSelection id) {
@@ -400,7 +408,7 @@ final class JobsApi {
                     : CompletableFuture.completedFuture(new Seen(job, false)));
   }
 
-  /** Looks again: what came of the copies is known only now. */
+  /** Reads the job again, because the outcome of copying its output is known only now. */
   private CompletableFuture<Seen> seen(TaskSelection id, boolean over) {
     return job(id).thenApply(job -> new Seen(job, over));
   }
@@ -427,7 +435,7 @@ final class JobsApi {
         .thenApply(ApiResponse::ok);
   }
 
-  /** Why the queues of all homes stand. */
+  /** Explains for every home why the head of its queue is pending. */
   private CompletableFuture<ApiResponse> whyQueued(ApiRequest request) {
     Optional<NodeName> node = node(request);
     return everywhere
@@ -461,7 +469,7 @@ final class JobsApi {
         .thenApply(part -> ApiResponse.ok(part.orElseThrow(() -> unknown(id))));
   }
 
-  /** Bodies of the verbs. */
+  /** The request bodies of job actions. */
   static final class Body {
     private Body() {}
 
@@ -478,7 +486,7 @@ final class JobsApi {
     }
   }
 
-  /** A page of another home, as its gateway sent it. */
+  /** Parses a page of jobs from another node's gateway. */
   static final class JobPage {
     private JobPage() {}
 

@@ -23,10 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Changes the cluster's key while the cluster runs. The node that is asked has all nodes take the
- * steps of {@link KeyRing}, each when all have taken the one before. A change that was begun and
- * not finished is finished by the next request, on a node that has the new key: from node to node a
- * key goes by {@code POST local/key} alone, over TLS, and no answer ever has one.
+ * Rotates the key of a running cluster. The node that receives the request takes all nodes through
+ * the steps of {@link KeyRing}, starting a step only after every node has completed the previous
+ * one. The next request completes an interrupted rotation, on a node that has the new key. Keys
+ * travel between nodes only in {@code POST local/key} requests over TLS, never in a response.
  */
 final class KeyApi {
   private static final Duration STEP_PATIENCE = Duration.ofSeconds(10);
@@ -44,11 +44,12 @@ final class KeyApi {
   private record Order(Step step, KeyMaterial key) {}
 
   /**
-   * Not registered yet.
+   * Creates the API without registering its routes.
    *
-   * @param here answers what this node asks itself
-   * @param overlap how long the old key is accepted when all nodes show the new one
-   * @param blocking runs what waits for disks and processes
+   * @param here handles the requests that this node sends to itself
+   * @param overlap how long the old key is still accepted after all nodes have switched to the new
+   *     one
+   * @param blocking runs work that blocks on disks or subprocesses
    */
   KeyApi(
       ClusterKey key,
@@ -63,7 +64,6 @@ final class KeyApi {
     this.blocking = blocking;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("POST", "key/rotate", (request, none) -> rotate(request))
         .on("GET", "local/key", (request, none) -> accepted())
@@ -125,11 +125,11 @@ final class KeyApi {
   }
 
   /**
-   * What came of it.
+   * The result of a rotation.
    *
-   * @param fingerprint of the key that the cluster has now
-   * @param nodes that have it
-   * @param away those that have the old one
+   * @param fingerprint the fingerprint of the new key
+   * @param nodes the nodes that have the new key
+   * @param away the unreachable nodes, which still have the old key
    */
   private record Changed(String fingerprint, Set<NodeName> nodes, List<NodeName> away) {}
 
@@ -142,7 +142,8 @@ final class KeyApi {
   }
 
   private CompletableFuture<Set<NodeName>> change(KeyMaterial next, boolean force) {
-    // Who has read the token or begun a handshake before the last node showed the new key.
+    // The overlap covers clients that read the token or began a handshake before the last node
+    // switched keys.
     Executor later =
         CompletableFuture.delayedExecutor(overlap.toMillis(), TimeUnit.MILLISECONDS, blocking);
     return all(Step.ACCEPT, next, force, Set.of())
@@ -150,7 +151,9 @@ final class KeyApi {
         .thenComposeAsync(showing -> all(Step.KEEP, next, force, Set.of()), later);
   }
 
-  /** Has every node take a step, those too that come meanwhile; which they are. */
+  /**
+   * Runs a step on every node, including nodes that join in the meantime, and returns their names.
+   */
   private CompletableFuture<Set<NodeName>> all(
       Step step, KeyMaterial next, boolean force, Set<NodeName> done) {
     List<NodeName> left = nodes(force).stream().filter(node -> !done.contains(node)).toList();
@@ -165,7 +168,7 @@ final class KeyApi {
         .thenCompose(answers -> all(step, next, force, then));
   }
 
-  /** The ids of the keys that each node accepts. */
+  /** Fetches the IDs of the keys that each node accepts. */
   private CompletableFuture<Map<NodeName, List<String>>> ofAll(boolean force) {
     List<NodeName> nodes = nodes(force);
     ApiRequest question = ApiRequest.parse("GET", "/local/key", "", null, null);
@@ -188,7 +191,7 @@ final class KeyApi {
         .orElseThrow();
   }
 
-  /** All that are known; by force only those that answer. */
+  /** Returns all known nodes or, with {@code force}, only the reachable ones. */
   private List<NodeName> nodes(boolean force) {
     return everywhere.nodes().stream()
         .filter(node -> node.reachable() || !force)

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What moves cost between nodes: measured when somebody asks for it, and from time to time in the
- * background, one link after the other; the scheduler is told.
+ * Measures the cost of migrating between nodes and reports it to the scheduler. Links are measured
+ * one at a time, on request and periodically in the background.
  */
 final class LinksApi {
   private static final Logger LOG = LoggerFactory.getLogger(LinksApi.class);
@@ -39,7 +39,7 @@ final class LinksApi {
 
   private final ActorQueries asking;
 
-  /** Ways in one answer between nodes. */
+  /** The number of links in one response between nodes. */
   private static final int PAGE = 100;
 
   private final ClusterQueries everywhere;
@@ -49,7 +49,7 @@ final class LinksApi {
   private final InstantSource clock;
   private final Executor blocking;
 
-  /** Two at once would find each other's load. */
+  /** Concurrent measurements would distort each other. */
   private final ReentrantLock one = new ReentrantLock();
 
   LinksApi(
@@ -69,12 +69,14 @@ final class LinksApi {
     this.blocking = blocking;
   }
 
-  /** What is to be measured; absent: from the node that is asked, to all others that answer. */
+  /**
+   * The links to measure. By default, these are the links from this node to all other reachable
+   * nodes.
+   */
   private record Wish(String from, List<String> to) {}
 
   private record Take(String from, Blob blob) {}
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "links", (request, none) -> all(request))
         .on("GET", "local/links", (request, none) -> page(request), "after")
@@ -87,7 +89,8 @@ final class LinksApi {
   }
 
   /**
-   * The ways from here in the order of their names; one answer between nodes has no room for all.
+   * Returns a page of this node's links, sorted by target. The full list may not fit into one
+   * response between nodes.
    */
   private CompletableFuture<ApiResponse> page(ApiRequest request) {
     String after = request.text("after").orElse("");
@@ -139,7 +142,7 @@ final class LinksApi {
         .toList();
   }
 
-  /** Measures one link, tells the scheduler, and says what is known of it then; blocks. */
+  /** Measures one link, reports it to the scheduler and returns the link's updated view. Blocks. */
   private LinkView measured(NodeName target) {
     one.lock();
     try {
@@ -173,7 +176,7 @@ final class LinksApi {
 
   private double roundTrip(NodeName target) {
     ApiRequest echo = ApiRequest.parse("GET", "/local/echo", "", null, null);
-    ask(target, echo); // the first one opens what is closed
+    ask(target, echo); // Warm up the connection.
     double[] seconds = new double[ROUND_TRIPS];
     for (int i = 0; i < ROUND_TRIPS; i++) {
       long begin = System.nanoTime();
@@ -210,7 +213,7 @@ final class LinksApi {
         blocking);
   }
 
-  /** Begins to measure in the background. */
+  /** Schedules the next background measurement, which reschedules itself. */
   void refresh(ActorSystem<?> system) {
     long pause =
         LinkRefresh.pauseMillis(

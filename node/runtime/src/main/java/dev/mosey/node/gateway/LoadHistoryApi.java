@@ -11,15 +11,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The last hours of the cluster as this node has heard of them by gossip, so that no other node
- * need be asked, and any can tell. In the same steps it looks at what the processes of its home
- * use.
+ * Records and serves the cluster's load over the last hours. The samples come from gossip, so any
+ * node can answer without querying others. The resource usage of this home's tasks is sampled at
+ * the same interval.
  */
 final class LoadHistoryApi {
   private static final Duration STEP = Duration.ofSeconds(15);
   private static final Duration KEPT = Duration.ofHours(6);
 
-  /** What processes use is written so often. */
+  /** How often task usage is written to disk. */
   private static final Duration USAGE_WRITTEN = Duration.ofMinutes(1);
 
   private final ActorQueries asking;
@@ -30,7 +30,7 @@ final class LoadHistoryApi {
   private final LoadHistoryFile kept;
   private final Executor blocking;
 
-  /** Goes on from what is in the data directory. */
+  /** Loads the existing history from the data directory. */
   LoadHistoryApi(
       ActorQueries asking,
       TaskUsageHistories usage,
@@ -45,7 +45,7 @@ final class LoadHistoryApi {
     kept.read(clock.millis() / 1000).forEach(curves::add);
   }
 
-  /** Adds the entry of the table, and takes points from now on. */
+  /** Registers the route and starts sampling. */
   void register(Api api) {
     api.on("GET", "curves", (request, none) -> CompletableFuture.completedFuture(columns()));
     asking

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The points of the curves in a file of fixed size, so that they are there after a restart: each
- * has the place that its time gives it, where the one before it by the whole length of the curves
- * was. Nothing is synced; a place that is damaged is as good as empty.
+ * Persists the load history across restarts in a fixed-size ring file. A point's timestamp
+ * determines its slot, so it overwrites the point from one retention period earlier. Writes are not
+ * synced, and a corrupt slot is treated as empty.
  */
 final class LoadHistoryFile {
   private static final Logger LOG = LoggerFactory.getLogger(LoadHistoryFile.class);
@@ -36,7 +36,7 @@ final class LoadHistoryFile {
     this.places = (int) kept.dividedBy(step);
   }
 
-  /** What there is of the time until now, oldest first. */
+  /** Returns the points within the retention period, oldest first. */
   List<Point> read(long nowSeconds) {
     List<Point> points = new ArrayList<>();
     try {
@@ -73,7 +73,10 @@ final class LoadHistoryFile {
     }
   }
 
-  /** Nobody needs them to run anything: to say it once is enough. */
+  /**
+   * Logs only the first of consecutive failures, because running jobs does not depend on the
+   * history.
+   */
   private void failed(IOException failure) {
     if (!fails) {
       LOG.warn("event=curves-not-kept reason=\"{}\"", failure.toString());

@@ -9,13 +9,13 @@ import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
 /**
- * Answers what is so malformed that it is no request: with problem+json, like everything else.
- * Named in {@code mosd-pekko.conf}.
+ * Responds to unparsable HTTP requests with problem+json, like all other errors. Configured in
+ * {@code mosd-pekko.conf}.
  */
 public final class MalformedRequests extends ParsingErrorHandler {
   private static final int TITLE_MAX = 200;
 
-  /** Made by Pekko. */
+  /** Called by Pekko through reflection. */
   public MalformedRequests() {}
 
   @Override

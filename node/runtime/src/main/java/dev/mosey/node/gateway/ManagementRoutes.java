@@ -12,8 +12,8 @@ import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.management.javadsl.PekkoManagement;
 
 /**
- * Pekko Management's own routes. They belong to the actor system of the cluster, which is another
- * one after this node was removed and joined again; while there is none, the node is not ready.
+ * Serves the Pekko Management routes. They belong to the cluster's actor system, which is replaced
+ * when this node rejoins after being removed. While there is no such system, the response is 503.
  */
 final class ManagementRoutes implements Function<HttpRequest, CompletionStage<HttpResponse>> {
   private final ActorSystem<?> server;

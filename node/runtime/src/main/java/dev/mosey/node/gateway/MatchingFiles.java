@@ -20,22 +20,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The files of a directory that the patterns of a job name, or that are in a directory that they
- * name. Links are not followed: nothing outside is shown.
+ * The files in a directory that match a job's patterns or lie in a matching subdirectory. Symbolic
+ * links cannot expose anything outside the directory.
  *
- * @param users with whose rights they are read
- * @param user whose they are
- * @param directory need not exist
- * @param patterns as {@code --out} has them
+ * @param users reads files with a user's permissions
+ * @param user the owner of the files
+ * @param directory the directory to search, which need not exist
+ * @param patterns glob patterns, as given to {@code --out}
  */
 record MatchingFiles(Users users, String user, Path directory, List<String> patterns) {
-  /** Whoever names more by {@code **} sees some of them. */
+  /**
+   * The search stops after this many files, so a broad {@code **} pattern may yield a partial
+   * result.
+   */
   private static final int LOOKED_AT_MOST = 20_000;
 
-  /** One file; its name is relative to the directory. */
+  /** A matching file, named relative to the directory. */
   record Named(String name, long bytes, Instant modified) {}
 
-  /** Those that were written since then, newest first. */
+  /** Returns the matching files modified at or after the given time, newest first. */
   List<Named> since(Instant begun) {
     List<Named> found = new ArrayList<>();
     int[] left = {LOOKED_AT_MOST};
@@ -78,7 +81,7 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
     }
   }
 
-  /** Whether a pattern names it, or a directory that it is in. */
+  /** Returns true if a pattern matches the path or one of its parents. */
   private boolean isNamed(Path name) {
     for (Path part = name; part != null; part = part.getParent()) {
       Path at = part;
@@ -89,7 +92,10 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
     return false;
   }
 
-  /** So that a large directory is not searched for a name that can't be below. */
+  /**
+   * Returns false if no pattern can match inside the subdirectory, so that large directories can be
+   * skipped.
+   */
   private boolean mayHoldOne(Path below) {
     return isNamed(below)
         || patterns.stream()
@@ -104,7 +110,7 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
     return FileSystems.getDefault().getPathMatcher("glob:" + pattern);
   }
 
-  /** A part of one of them; empty when there is none of this name. */
+  /** Reads a chunk of a matching file, or returns empty if there is no such file. */
   Optional<OutputPart> part(String name, long offset, int most) {
     try {
       return users.as(user, () -> read(name, offset, most));

@@ -9,11 +9,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * What {@code /metrics} says: each actor's own figures, as of now; those of an actor that does not
- * answer in time are left out.
+ * Serves {@code /metrics} by collecting the current values from each actor. The metrics of an actor
+ * that does not reply in time are omitted.
  */
 final class Metrics {
-  /** A scraper waits no longer than some seconds, and rather has a part than nothing. */
+  /** Scrapers time out after a few seconds, and a partial result is better than none. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private final ActorQueries asking;
@@ -24,7 +24,7 @@ final class Metrics {
   private final Supplier<CompletableFuture<Home.Condition>> books;
   private final Supplier<Map<String, Double>> more;
 
-  /** {@code more} are figures that are at hand. */
+  /** {@code more} supplies additional metrics that need no actor query. */
   Metrics(
       ActorQueries asking,
       Gateway.Parts parts,
@@ -42,7 +42,7 @@ final class Metrics {
     this.more = more;
   }
 
-  /** The whole text. */
+  /** Returns all metrics in the Prometheus text format. */
   CompletableFuture<String> text() {
     Map<String, Double> values = new TreeMap<>();
     values.put("mosey_up", 1.0);

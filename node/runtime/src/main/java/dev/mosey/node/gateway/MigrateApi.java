@@ -22,29 +22,30 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 
 /**
- * Moves by hand, and what else {@code migrate} does ({@link FreezeApi}). The home looks at what is
- * asked and passes it to the host, whose scheduler owns all moves from there; the answer waits
- * until the process runs at its new place, so that whoever has it can go on from there.
+ * Serves manual migrations, and passes the other {@code migrate} actions to {@link FreezeApi}. The
+ * home validates a request and forwards it to the task's host, whose scheduler owns all outgoing
+ * migrations. The response waits until the task runs on its new host, so that the caller can rely
+ * on the new location.
  */
 final class MigrateApi {
   private static final Duration MOVE_PATIENCE = Duration.ofSeconds(60);
 
-  /** What is on its way to a host gets there, or not, within this time. */
+  /** How long to wait for a task that is starting or migrating to settle on a host. */
   private static final Duration SETTLE_PATIENCE = Duration.ofSeconds(6);
 
   private static final int CONFLICT = 409;
   private static final String NOT_SETTLED = "not_settled";
 
-  /** Refusals that may be over in a moment: loads are known some seconds late. */
+  /** Refusals that are worth retrying, because load reports lag by a few seconds. */
   private static final Set<StayReason> PASSING =
       EnumSet.of(StayReason.NOT_SETTLED, StayReason.NO_ROOM, StayReason.NO_FRESH_PEER);
 
   private static final Set<String> ON_ITS_WAY = Set.of("starting", "moving");
 
-  /** The answer to a move comes when it has moved, whatever the body says of waiting. */
+  /** The request body. {@code wait} has no effect on a migration, which is always awaited. */
   private record Wish(String target, @JsonProperty("wait") Boolean waits) {}
 
-  /** What came of a try, and which incarnation was to move. */
+  /** The response to one migration request, and the attempt number of the task when it was sent. */
   private record Attempt(ApiResponse answer, int incarnation) {}
 
   private final ActorQueries asking;
@@ -70,7 +71,6 @@ final class MigrateApi {
     this.freezing = new FreezeApi(asking, reader);
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("POST", "processes/*/migrate", (request, id) -> migrate(request, id.getFirst()))
         .on(
@@ -105,7 +105,10 @@ final class MigrateApi {
                     : arrived(id, text, tried));
   }
 
-  /** The answer to a move that its host has handed over, once the process runs again. */
+  /**
+   * After the source has handed the task over, waits for the task to run again and returns the
+   * final response.
+   */
   private CompletableFuture<ApiResponse> arrived(TaskSelection id, String text, Attempt moved) {
     String to = Json.parse(moved.answer().body(), MigrateResult.class).to();
     return settled(
@@ -127,7 +130,7 @@ final class MigrateApi {
             });
   }
 
-  /** One try, where it is now. */
+  /** Sends one migration request to the task's current host. */
   private CompletableFuture<Attempt> attempt(ApiRequest request, TaskSelection id, String text) {
     return settled(id, text, job -> !mayBeginInAMoment(job))
         .thenCompose(
@@ -152,13 +155,19 @@ final class MigrateApi {
         .exceptionally(failure -> new Attempt(refusal(failure), 0));
   }
 
-  /** A submit is answered before the job has a place, and a script goes on at once. */
+  /**
+   * Returns true for a pending job that was just submitted. A submit returns before placement, and
+   * a script may request a migration right away.
+   */
   private boolean mayBeginInAMoment(JobView job) {
     return "waiting".equals(job.state())
         && job.submitted().plus(SETTLE_PATIENCE).isAfter(clock.instant());
   }
 
-  /** What it would cost, for whoever submits it the next time. */
+  /**
+   * Builds the error for a job with migration disabled, including the work that a restart would
+   * lose.
+   */
   private ApiException neverMoves(String text, JobView job) {
     return ApiException.refused(
         "migration is off for "
@@ -169,14 +178,14 @@ final class MigrateApi {
             + " that save their own state, and --move restart starts it over");
   }
 
-  /** What a process has done so far that is done again when it begins again. */
+  /** Returns a message suffix with the run time that a restart would lose. */
   private String lostBy(JobView job) {
     return job.started() == null
         ? ""
         : ", losing " + Duration.between(job.started(), clock.instant()).toSeconds() + " s of work";
   }
 
-  /** The answer to a move, which also says what that has cost. */
+  /** Adds the cost of restarting to a successful migration response. */
   static ApiResponse beginsAgain(ApiResponse answer, String lost) {
     if (answer.status() >= 400) {
       return answer;
@@ -211,7 +220,10 @@ final class MigrateApi {
     }
   }
 
-  /** The process once it is not on its way any more, and as wanted. */
+  /**
+   * Waits until the task is neither starting nor migrating and satisfies the condition, or until
+   * the timeout.
+   */
   private CompletableFuture<JobView> settled(
       TaskSelection id, String text, Predicate<JobView> wanted) {
     return changes.until(

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Asks the nodes that a process left what its moves have gained, and the node where it is why it
- * stays. Who does not answer is left out: the rest of the answer is worth having without it.
+ * Adds migration details to {@code mosq why}: what past migrations gained, from their source nodes,
+ * and why the task is not migrating, from its current host. Nodes that do not respond are skipped,
+ * because the rest of the explanation is still useful.
  */
 final class MigrationExplainer {
   private static final int NODES_MAX = 8;
@@ -30,7 +31,6 @@ final class MigrationExplainer {
     this.everywhere = everywhere;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on(
         "GET",
@@ -38,7 +38,7 @@ final class MigrationExplainer {
         (request, id) -> here(ProcessId.parse(id.getFirst())).thenApply(ApiResponse::ok));
   }
 
-  /** The answer, completed. */
+  /** Returns the explanation with the migration details added. */
   CompletableFuture<WhyView> complete(WhyView why, JobView job) {
     List<MoveView> moves = why.moves() == null ? List.of() : why.moves();
     List<CompletableFuture<List<MoveView>>> ledgers =
@@ -56,7 +56,7 @@ final class MigrationExplainer {
                     why, lines.stream().flatMap(List::stream).toList(), stays.orNull()));
   }
 
-  /** An answer that may be missing; as JSON it must be a value. */
+  /** Wraps a nullable reason, so that the response is always a JSON object. */
   record Answer(Stays stays) {
     static final Answer NONE = new Answer(null);
 

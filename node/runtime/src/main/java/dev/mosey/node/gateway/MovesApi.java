@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The move ledgers of all nodes, newest first. */
+/** Serves the merged move ledgers of all nodes, newest entry first. */
 final class MovesApi {
   private static final int LIMIT_MAX = 1000;
   private static final int ROWS_PER_CALL = 100;
@@ -24,7 +24,6 @@ final class MovesApi {
     this.everywhere = everywhere;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "moves", (request, none) -> moves(request), "limit", "id")
         .on("GET", "local/moves", (request, none) -> here(request).thenApply(ApiResponse::ok));

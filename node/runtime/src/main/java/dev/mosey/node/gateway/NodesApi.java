@@ -38,13 +38,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Everything about nodes: lists, the best one, their switches. A verb about another node is passed
- * on to it.
+ * Serves the node routes: listing, choosing the best node, and administrative actions. An action on
+ * another node is forwarded to that node.
  */
 final class NodesApi {
   private static final Duration MOVE_PATIENCE = Duration.ofSeconds(60);
 
-  /** What has left is counted as running a little longer. */
+  /** How long a migrated task may still be counted as running on its source. */
   private static final Duration COUNTED_WITHIN = Duration.ofSeconds(1);
 
   private static final long DEADLINE_MAX = 24 * 3600;
@@ -52,11 +52,11 @@ final class NodesApi {
   private static final double SPEED_MAX = 100;
 
   /**
-   * What it needs.
+   * The dependencies of this API.
    *
    * @param self this node
-   * @param features what this node can do
-   * @param daemon ends the daemon in order, after the answer; opens the books of another
+   * @param features the features that this node supports
+   * @param daemon shuts down or restarts the daemon, takes backups and adopts job records
    */
   record Parts(NodeName self, FeaturesView.OfNode features, Gateway.Daemon daemon) {}
 
@@ -84,12 +84,11 @@ final class NodesApi {
     this.blocking = blocking;
   }
 
-  /** The interface is open, at this address, and the books with this identity. */
+  /** Records the API's URL and the identity of the job records, once both are open. */
   void opened(String url, BooksId books) {
     own = new Own(url, books);
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "nodes", (request, none) -> nodes(), "limit", "after")
         .on("GET", "nodes/best", (request, none) -> best(request), "memory_mb", "cores", "count")
@@ -141,7 +140,7 @@ final class NodesApi {
                 everywhere.nodes().stream().map(node -> view(node, loads, here)).toList());
   }
 
-  /** A copy of what the load monitor knows, to leave its thread with. */
+  /** A copy of the load monitor's state that is safe to use outside the actor. */
   record LoadSnapshot(
       Map<NodeName, LoadReport> reports, List<String> unread, Map<String, Double> ages) {
     static LoadSnapshot of(LoadView view) {
@@ -157,13 +156,13 @@ final class NodesApi {
       ages.put("average", metrics.get("mosey_load_age_average_seconds"));
       ages.put("maximal", metrics.get("mosey_load_age_max_seconds"));
       ages.put("expected", metrics.get("mosey_load_age_expected_seconds"));
-      // JSON has no word for what a cluster of two can't have.
+      // Some ages are undefined in a two-node cluster, and JSON cannot represent NaN or infinity.
       ages.values().removeIf(age -> age == null || !Double.isFinite(age));
       return ages;
     }
   }
 
-  /** What the scheduler and the home of this node say. */
+  /** The state reported by this node's scheduler and home. */
   private record Here(
       boolean stay,
       boolean ownStay,
@@ -269,7 +268,7 @@ final class NodesApi {
     };
   }
 
-  /** How long what runs here may take to leave, if that is said; else null. */
+  /** Returns how long tasks may take to leave this node, or null if the request does not say. */
   private static Duration deadline(ApiRequest request) {
     boolean said = request.body().length > 0 && request.json(Verb.class).deadlineSeconds() != null;
     return said ? Duration.ofMillis((long) (options(request).deadlineSeconds() * 1000)) : null;
@@ -330,7 +329,7 @@ final class NodesApi {
         source -> "adopted the job records of " + parts.daemon().adoption().adopt(source));
   }
 
-  /** What takes a directory, and its time. */
+  /** Runs a slow action on a directory in the blocking executor. */
   private CompletableFuture<ApiResponse> with(String directory, Function<Path, String> work) {
     Path path = absolute(directory);
     return CompletableFuture.supplyAsync(
@@ -351,7 +350,7 @@ final class NodesApi {
         return path;
       }
     } catch (InvalidPathException notOne) {
-      // said below
+      // Reported below.
     }
     throw ApiException.badRequest(
         "invalid directory '" + directory + "': expected an absolute path on " + parts.self(),
@@ -381,7 +380,7 @@ final class NodesApi {
         replyTo -> new Scheduler.SetMode(mode, stay, ownStay, replyTo));
   }
 
-  /** What is at home here goes nowhere else from now on; whoever else is here goes. */
+  /** Keeps this home's tasks on this node from now on, and expels all guests. */
   private CompletableFuture<ApiResponse> isolate() {
     return setMode(Mode.ISOLATED, null, null)
         .thenCompose(now -> evacuate("isolate", id -> !id.home().equals(parts.self()), null));
@@ -442,7 +441,10 @@ final class NodesApi {
     return count + (count == 1 ? " task" : " tasks");
   }
 
-  /** As {@code ; 1 cannot migrate, 2 found no available node}; of those that were left then. */
+  /**
+   * Describes the tasks left after an evacuation, e.g. {@code ; 1 cannot migrate, 2 found no
+   * available node}.
+   */
   static String left(Scheduler.Evacuated done) {
     long fixed = done.left().values().stream().filter(StayReason.CANNOT_MOVE::equals).count();
     long homeless = done.left().size() - fixed;
@@ -456,7 +458,10 @@ final class NodesApi {
     return parts.isEmpty() ? "" : "; " + String.join(", ", parts);
   }
 
-  /** Waits until no more than so many run here, or the deadline; how many are left. */
+  /**
+   * Waits until at most {@code most} tasks run on this node or the deadline passes. Returns the
+   * number still running.
+   */
   private CompletableFuture<Integer> runsAtMost(int most, long deadline) {
     return asking
         .loads(view -> view.reports().getFirst().running())
@@ -481,7 +486,7 @@ final class NodesApi {
     return deaf.isEmpty() ? "" : "; these nodes were not notified: " + String.join(", ", deaf);
   }
 
-  /** Where a task would go now, in words; for {@code --dry-run}. */
+  /** Describes where a task would be placed now, for {@code --dry-run}. */
   CompletableFuture<Map<String, Object>> wouldGo(JobSpec spec) {
     record Places(
         List<BestNodes.Choice> best, List<Candidate> candidates, Optional<String> hopeless) {}
@@ -508,7 +513,10 @@ final class NodesApi {
             });
   }
 
-  /** Why no node could ever run it, as they are; empty while one could, if only later. */
+  /**
+   * Returns the reason why none of the current nodes could ever run the job, or empty if one could,
+   * now or later.
+   */
   CompletableFuture<Optional<String>> hopeless(JobSpec spec) {
     return asking.scheduler(view -> view.hopeless(spec));
   }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Describes the interface from its own table, so that the description can't leave an entry out. */
+/** Generates the OpenAPI document from the route table, so that no route can be missing from it. */
 final class OpenApi {
   private static final String EVENTS =
       "Streams cluster-wide events as server-sent events. Each event has an ID, a type and a JSON"
@@ -54,8 +54,8 @@ final class OpenApi {
   private OpenApi() {}
 
   /**
-   * OpenAPI 3.1 of these entries, {@code parameters} naming those of the query of each. An entry is
-   * {@code METHOD path} with {@code *} for a variable segment. Blocks for moments.
+   * Returns the OpenAPI 3.1 document for the routes. A route is {@code METHOD path}, with {@code *}
+   * for a variable segment, and {@code parameters} returns its query parameters. Blocks briefly.
    */
   static ApiResponse describe(List<String> entries, Function<String, Set<String>> parameters) {
     RouteSchemas shapes = RouteSchemas.load();
@@ -126,7 +126,7 @@ final class OpenApi {
     return path.toString();
   }
 
-  /** One that needs nothing said may be left out. */
+  /** A body is optional if its schema requires no properties. */
   private static Map<String, Object> requestBody(JsonNode schema) {
     boolean needed =
         !schema.has("properties") || schema.has("required") || schema.has("minProperties");
@@ -159,7 +159,7 @@ final class OpenApi {
             Map.of("schema", Map.of("$ref", "#/components/schemas/Problem"))));
   }
 
-  /** What the table does not have: uploads, and what is open to readers. */
+  /** Adds the paths that are not in the route table: blobs and the public endpoints. */
   private static void besides(Map<String, Object> paths) {
     methods(paths, "/mosey/v1/blobs")
         .put("put", Map.of("operationId", "put_blobs", "responses", responses("POST")));

@@ -1,14 +1,14 @@
 package dev.mosey.node.gateway;
 
 /**
- * A part of a process's kept output, as it travels between nodes; at most 32 KiB.
+ * A chunk of a task's stored output, as sent between nodes; at most 32 KiB.
  *
- * @param offset of the first byte
- * @param size of the stream as far as it is known
- * @param state the process's state, in the words of the API
- * @param truncated whether more was said than is kept
- * @param incarnation which wrote the last of it
- * @param bytes this part
+ * @param offset the position of the first byte in the stream
+ * @param size the size of the stream so far
+ * @param state the task's state, as named in the API
+ * @param truncated whether the task wrote more output than is stored
+ * @param incarnation the attempt that wrote the latest output
+ * @param bytes the data
  */
 record OutputPart(
     long offset, long size, String state, boolean truncated, int incarnation, byte[] bytes) {}

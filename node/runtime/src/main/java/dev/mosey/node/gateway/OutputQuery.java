@@ -1,19 +1,20 @@
 package dev.mosey.node.gateway;
 
 /**
- * Which part of a process's output is wanted.
+ * Selects a chunk of a task's output.
  *
- * @param stream 1 or 2
+ * @param stream 1 for stdout, 2 for stderr
  * @param offset how far the caller has read
- * @param seen incarnation that the last part it read was of: what was cut off since is read again;
- *     {@link Integer#MAX_VALUE} = it has read nothing yet
- * @param max bytes at most
- * @param attempt incarnation whose log is wanted, cut parts included; 0 = what counts now
+ * @param seen the attempt of the last chunk that the caller read, so that output truncated since
+ *     then is read again; {@link Integer#MAX_VALUE} if nothing has been read
+ * @param max the maximum number of bytes
+ * @param attempt the attempt whose output to read, including truncated parts; 0 for the current
+ *     output
  */
 record OutputQuery(int stream, long offset, int seen, int max, int attempt) {
   /**
-   * Whether the part tells the caller more than it knows: more bytes, that it has read further than
-   * the stream reaches now, or that nothing more will come.
+   * Returns true if the chunk should end a long poll: it has data, the stream was truncated to
+   * before the caller's offset, or the task has finished.
    */
   boolean isNews(OutputPart part, boolean hasEnded) {
     return part.bytes().length > 0 || part.offset() < offset || hasEnded;

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * The partner clusters: shown as the asked node's cluster sees them, and changed for the whole
- * pool. They are kept and spread with the tunes.
+ * Lists partner clusters from the viewpoint of this node's cluster, and updates them for the whole
+ * pool. Partner definitions are stored and replicated with the tunes.
  */
 final class PartnersApi {
   private final ActorQueries asking;
@@ -27,14 +27,13 @@ final class PartnersApi {
     this.self = self;
   }
 
-  /** What is said of a cluster; absent = as it is, or the usual. */
+  /** Changes to a partner cluster. An absent field keeps its current value or gets the default. */
   private record Wish(String nodes, Integer priority, Boolean mayGo, Boolean mayCome) {
     boolean rules() {
       return priority != null || mayGo != null || mayCome != null;
     }
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "partners", (request, none) -> show(), "limit", "after")
         .on(
@@ -122,7 +121,10 @@ final class PartnersApi {
     return wish == null ? usual : wish;
   }
 
-  /** What we say of it; its nodes too, when nobody else says anything of it. */
+  /**
+   * Returns the tune updates that remove this cluster's rule for a partner. The partner itself is
+   * also removed unless another cluster has a rule for it.
+   */
   private Map<String, String> forget(Partners now, String name) {
     String own = now.cluster(self);
     if (!now.names().contains(name)) {

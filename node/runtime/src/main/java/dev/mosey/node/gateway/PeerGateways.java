@@ -16,11 +16,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Asks other nodes' gateways, so that any node answers for the whole cluster. A call is sent once:
- * the callers of verbs repeat them, with the same idempotency key, when its outcome is unknown.
+ * Calls the gateways of other nodes, so that any node can answer for the whole cluster. A call is
+ * sent only once; if its outcome is unknown, the client retries with the same idempotency key.
  */
 final class PeerGateways {
-  /** Largest body of a call or an answer: with its frame it stays under the 64 KiB of a message. */
+  /** The maximum body size of a call or reply, which keeps the framed message under 64 KiB. */
   static final int BODY_BYTES_MAX = 48 * 1024;
 
   private static final String TOO_LARGE = "too_large";
@@ -36,8 +36,8 @@ final class PeerGateways {
   }
 
   /**
-   * The other node's answer; fails with {@link ApiException} 503 when none comes in time. {@code
-   * patience} is added for long polls.
+   * Sends a request to another node. Fails with a 503 {@link ApiException} on timeout. {@code
+   * patience} extends the timeout for long polls.
    */
   CompletableFuture<ApiResponse> call(NodeName node, ApiRequest request, Duration patience) {
     if (request.body().length > BODY_BYTES_MAX) {
@@ -74,7 +74,7 @@ final class PeerGateways {
             });
   }
 
-  /** A call has been answered; late answers are dropped. */
+  /** Completes a pending call. Late replies are dropped. */
   void answered(CallAnswer answer) {
     CompletableFuture<ApiResponse> waiting = pending.get(answer.call());
     if (waiting != null) {
@@ -83,13 +83,16 @@ final class PeerGateways {
     }
   }
 
-  /** Whether a node had an answer that can't be passed on: less must be asked for at once. */
+  /**
+   * Returns true if the peer's response was too large to send, so that a smaller page must be
+   * requested.
+   */
   static boolean isTooLarge(ApiResponse answer) {
     return answer.status() == 500
         && Json.parse(answer.body(), Problem.class).code().equals(TOO_LARGE);
   }
 
-  /** Answers another node's call. */
+  /** Replies to another node's call. */
   void answer(HostId caller, long call, ApiResponse response) {
     ApiResponse sent =
         response.body().length <= BODY_BYTES_MAX

@@ -31,22 +31,25 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * What there is of one process beside its books: what it has used in the course of time, what a
- * move would bring it, and the files that it leaves behind ({@code --out}). Its home knows where it
- * runs, and asks there for what only the host has.
+ * Serves task data that is not in the job records: usage history, migration estimates and result
+ * files ({@code --out}). Requests go to the task's home, which forwards them to the host for data
+ * that only the host has.
  */
 final class ProcessApi {
-  /** So many fit into one answer between nodes. */
+  /** The number of file entries that fit into one response between nodes. */
   private static final int FILES_MOST = 200;
 
   private static final int PART_MOST = 32 * 1024;
   private static final Set<State> RUNS = EnumSet.of(State.RUNNING, State.FROZEN, State.MOVING);
   private static final String[] PART = {"name", "offset", "limit"};
 
-  /** The image of finished results that was given last: only what is new since is wanted. */
+  /**
+   * The parameter with the hash of the last delivered results image. Only files that finished since
+   * then are returned.
+   */
   private static final String AFTER = "after";
 
-  /** Of so many images it is remembered what was in them, and in those before. */
+  /** The number of images for which the cumulative set of delivered files is remembered. */
   private static final int GIVEN_MOST = 1_000;
 
   private final ActorQueries asking;
@@ -70,10 +73,10 @@ final class ProcessApi {
           });
 
   /**
-   * What it needs.
+   * Creates the API without registering its routes.
    *
-   * @param guests below which guests of this node have their files
-   * @param users with whose rights they are read
+   * @param guests the parent of the directories of this node's guests
+   * @param users reads files with a user's permissions
    */
   ProcessApi(
       ActorQueries asking,
@@ -94,7 +97,6 @@ final class ProcessApi {
     this.blocking = blocking;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "jobs/*/files", (request, id) -> files(api, request, id.getFirst()))
         .on("GET", "jobs/*/file", (request, id) -> files(api, request, id.getFirst()), PART)
@@ -142,10 +144,10 @@ final class ProcessApi {
   }
 
   /**
-   * The results of a program that runs, as far as they are finished.
+   * The finished result files of a running program.
    *
-   * @param host which node has the image; absent when it does not run
-   * @param files the image; absent when nothing is finished
+   * @param host the node that has the image; absent if the program is not running
+   * @param files the image; absent if no file is finished
    */
   @JsonInclude(JsonInclude.Include.NON_EMPTY)
   record Finished(String host, Blob files) {
@@ -201,7 +203,7 @@ final class ProcessApi {
     }
   }
 
-  /** Answers where the books of the job are. */
+  /** Runs the handler if this node is the job's home, and forwards the request otherwise. */
   private CompletableFuture<ApiResponse> atHome(
       ApiRequest request, String text, Function<JobView, CompletableFuture<ApiResponse>> answer) {
     TaskSelection id = TaskSelection.parse(text);
@@ -219,7 +221,7 @@ final class ProcessApi {
                                 "no such job: " + text, "run 'mosq listall' to see job IDs"))));
   }
 
-  /** Asks where it runs, or ran last. */
+  /** Forwards the request to the task's current or last host. */
   private CompletableFuture<ApiResponse> ofHost(Api api, ApiRequest request, JobView job) {
     if (job.host() == null) {
       throw ApiException.refused(
@@ -240,7 +242,7 @@ final class ProcessApi {
         : everywhere.pass(host, there, Duration.ZERO);
   }
 
-  /** They are where the job was submitted; what is older was there before. */
+  /** Serves result files from the submit directory. Listings omit files that predate the job. */
   private ApiResponse broughtHome(ApiRequest request, JobView job) {
     List<String> patterns = job.out() == null ? List.of() : job.out();
     return answer(
@@ -264,7 +266,7 @@ final class ProcessApi {
         alone ? guest.spec().staging().out() : List.of());
   }
 
-  /** Of a guest that has just gone there are none. */
+  /** Treats a guest that has just left as having no files. */
   private static ApiResponse answer(
       ApiRequest request, Optional<MatchingFiles> files, Instant since) {
     MatchingFiles none = new MatchingFiles(Users.ONE, null, Path.of("/"), List.of());

@@ -9,15 +9,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Waits for what becomes of a process: asks again when its home, which is this node, says that it
- * has changed. What other homes have is asked for again and again: after a quarter of the time that
- * it has waited, so that what comes at once is answered at once, and what takes long costs little.
+ * Waits for a task to reach a condition. A task of the local home is queried again whenever the
+ * home reports a change. A task of another home is polled at a quarter of the time waited so far,
+ * so that quick changes are seen promptly and long waits are cheap.
  */
 final class ProcessFollower {
   private static final long PAUSE_LEAST_NANOS = Duration.ofMillis(4).toNanos();
   private static final long PAUSE_MOST_NANOS = Duration.ofMillis(100).toNanos();
 
-  /** For what changes with time alone, like a host that is silent. */
+  /** Catches changes caused only by the passage of time, such as a host becoming unreachable. */
   private static final long LOOK_AGAIN_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final ActorQueries asking;
@@ -27,8 +27,8 @@ final class ProcessFollower {
   }
 
   /**
-   * Asks until the answer is wanted or the deadline has passed, and gives the last answer; {@code
-   * deadline} on the JVM's monotonic clock.
+   * Repeats the query until its result satisfies the condition or the deadline passes, and returns
+   * the last result. {@code deadline} is a {@link System#nanoTime} value.
    */
   <T> CompletableFuture<T> until(
       ProcessId process,
@@ -44,7 +44,7 @@ final class ProcessFollower {
       Predicate<T> wanted,
       long deadline,
       long begun) {
-    // Before the question: else a change between the two would go unnoticed.
+    // Subscribe before querying, so that a change in between is not missed.
     CompletableFuture<Void> changed = new CompletableFuture<>();
     asking.actors().home().tell(new Home.NextChange(process, changed));
     return question

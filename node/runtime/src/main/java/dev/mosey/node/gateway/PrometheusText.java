@@ -224,7 +224,7 @@ final class PrometheusText {
         : Double.toString(value);
   }
 
-  /** A name with one label. */
+  /** Returns the series for a metric name with one label. */
   static String with(String name, String label, String value) {
     return name + "{" + label(label, value) + "}";
   }

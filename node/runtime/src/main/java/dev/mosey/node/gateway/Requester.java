@@ -3,9 +3,9 @@ package dev.mosey.node.gateway;
 import dev.mosey.policy.right.Principal;
 
 /**
- * Who asks, and from where.
+ * The sender of an API request.
  *
- * @param person as they have proved it
- * @param address of their machine
+ * @param person the authenticated principal
+ * @param address the client's IP address
  */
 record Requester(Principal person, String address) {}

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Carries a host's request to roll a task's files back to the task's home. */
+/** Sends a host's request for a rollback of a task's files to the task's home. */
 final class RollbackApi {
   private static final String ROUTE = "local/exports/resume";
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -33,7 +33,7 @@ final class RollbackApi {
             here(Json.parse(request.body(), Resumption.class)).thenApply(ApiResponse::ok));
   }
 
-  /** Fails if the home cannot be asked. */
+  /** Fails if the home is unreachable or returns an error. */
   CompletableFuture<Resumption.Answer> ask(Resumption resumption) {
     NodeName home = resumption.task().home();
     if (cluster.isSelf(home)) {

@@ -14,8 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What each request takes and gives ({@code interface.json}), by the schemas that the distribution
- * publishes in {@code share/schema}: the same files, so that the two can't differ.
+ * The request and response schemas of each route, from {@code interface.json}. They are loaded from
+ * the same files that the distribution publishes in {@code share/schema}, so the two cannot
+ * diverge.
  */
 final class RouteSchemas {
   private static final Pattern REFERENCE = Pattern.compile("\"([a-z-]+)\\.json\"");
@@ -27,27 +28,33 @@ final class RouteSchemas {
     this.entries = read("interface.json");
   }
 
-  /** Reads the files; blocks. */
+  /** Loads the schemas from the class path. Blocks. */
   static RouteSchemas load() {
     return new RouteSchemas();
   }
 
-  /** The schema of the body that an entry takes, {@code POST jobs}; empty when it takes none. */
+  /**
+   * Returns the request schema of a route such as {@code POST jobs}, or empty if the route takes no
+   * body.
+   */
   Optional<JsonNode> takes(String entry) {
     return Optional.ofNullable(entries.path(entry).get("takes"));
   }
 
-  /** The schema of what an entry gives; empty when that is no JSON. */
+  /** Returns the response schema of a route, or empty if the response is not JSON. */
   Optional<JsonNode> gives(String entry) {
     return Optional.ofNullable(entries.path(entry).get("gives"));
   }
 
-  /** All that are referred to, by the names under which they are. */
+  /** Returns all referenced schemas by name. */
   Map<String, JsonNode> schemas() {
     return schemas;
   }
 
-  /** A file with its references turned to where the description has them, and what they need. */
+  /**
+   * Reads a file, rewrites its references to OpenAPI component paths and loads the referenced
+   * schemas.
+   */
   private JsonNode read(String file) {
     try (InputStream in = RouteSchemas.class.getResourceAsStream(file)) {
       Matcher reference = REFERENCE.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8));
@@ -55,7 +62,7 @@ final class RouteSchemas {
       while (reference.find()) {
         String name = reference.group(1);
         if (!schemas.containsKey(name)) {
-          schemas.put(name, Json.MAPPER.nullNode()); // it may refer to itself
+          schemas.put(name, Json.MAPPER.nullNode()); // Guards against self-references.
           schemas.put(name, ((ObjectNode) read("schema/" + name + ".json")).without("$schema"));
         }
         reference.appendReplacement(text, "\"#/components/schemas/" + name + "\"");

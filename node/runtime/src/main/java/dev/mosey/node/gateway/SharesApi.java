@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** What users have used of late, over all homes: whose turn it is. */
+/** Serves the fair-share report: each user's recent usage, summed over all homes. */
 final class SharesApi {
-  /** Users in one answer between nodes. */
+  /** The number of users in one response between nodes. */
   private static final int PAGE = 200;
 
   private final ActorQueries asking;
@@ -23,7 +23,6 @@ final class SharesApi {
     this.everywhere = everywhere;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "shares", (request, none) -> all(request))
         .on("GET", "local/shares", (request, none) -> page(request), "after");
@@ -55,7 +54,7 @@ final class SharesApi {
                     new Page<>(together(page.items()), null, page.incomplete(), page.notes())));
   }
 
-  /** One line for each user, who has used most first. */
+  /** Merges the rows of all homes into one row per user, highest usage first. */
   static List<ShareView> together(List<ShareView> ofHomes) {
     Map<String, ShareView> byUser = new TreeMap<>();
     double all = 0;

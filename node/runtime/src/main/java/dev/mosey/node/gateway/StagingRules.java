@@ -10,9 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.PatternSyntaxException;
 
-/**
- * What a submit may say of the files that travel with a program, and of whom to tell of its end.
- */
+/** Validates the file staging and notification options of a submit request. */
 final class StagingRules {
   private static final int PATTERNS_MAX = 100;
   private static final int PATTERN_MAX = 250;
@@ -20,7 +18,10 @@ final class StagingRules {
 
   private StagingRules() {}
 
-  /** What is brought to it and back; null when it runs in its working directory itself. */
+  /**
+   * Returns the files to stage in and out, or null if the job runs directly in its working
+   * directory.
+   */
   static Staging staging(SubmitRequest request, Kind kind) {
     List<String> out = request.out() == null ? List.of() : request.out();
     if (request.in() == null && out.isEmpty()) {
@@ -43,7 +44,7 @@ final class StagingRules {
         Boolean.TRUE.equals(request.collect()) ? true : null);
   }
 
-  /** As its files are called there: without a dot before or a slash behind. */
+  /** Validates an output pattern and removes any leading {@code ./} or trailing slash. */
   private static String pattern(String given) {
     Path path = Path.of(given);
     boolean leadsOut = path.isAbsolute() || path.normalize().startsWith("..");
@@ -67,7 +68,9 @@ final class StagingRules {
     return pattern.isEmpty() ? "*" : pattern;
   }
 
-  /** Whom to tell when it has ended, or null. */
+  /**
+   * Validates the command or URL to notify when the job finishes. Returns null if there is none.
+   */
   static String notice(String given) {
     if (given == null) {
       return null;

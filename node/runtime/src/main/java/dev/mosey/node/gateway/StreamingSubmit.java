@@ -20,28 +20,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A submit that is larger than other requests may be, because of its lines ({@code entries}), or
- * because each task has a command of its own ({@code commands}). They go to the blob store as they
- * come, so that never more than one of them is in memory.
+ * Reads a submit request that exceeds the normal body limit because of its task list ({@code
+ * entries} or {@code commands}). The list is streamed into the blob store, so only one item is in
+ * memory at a time.
  */
 final class StreamingSubmit {
-  /** What the lines of one job may take together. */
+  /** The maximum total size of one job's task list. */
   static final long LINES_BYTES_MAX = 256 << 20;
 
   private static final String LINES = "entries";
   private static final String COMMANDS = "commands";
 
-  /** Keeps what the stream has; fails with what that fails with. */
+  /** Stores a stream as a blob and propagates the stream's exceptions. */
   @FunctionalInterface
   interface Store {
     Blob put(InputStream bytes) throws IOException;
   }
 
   /**
-   * What came.
+   * The request as read.
    *
-   * @param body without the lines, if these are kept; an array takes their place
-   * @param lines null when the whole body is no larger than others
+   * @param body the request body; a stored task list is replaced by an {@code array} field
+   * @param lines the stored task list, or null if the whole body is within the normal limit
    */
   record Taken(byte[] body, Blob lines) {}
 
@@ -54,11 +54,11 @@ final class StreamingSubmit {
   }
 
   /**
-   * Reads a body to its end, also when it is refused: most clients look for an answer only when
-   * they have sent everything.
+   * Reads a body to its end even if it is rejected, because most clients read the response only
+   * after they have sent everything.
    *
-   * @return null when it is too large for other reasons than its lines
-   * @throws ApiException when its lines can't be taken
+   * @return null if an oversized body is malformed, or is still too large without its task list
+   * @throws ApiException if the task list is invalid or too large
    */
   Taken read(InputStream from) throws IOException {
     InputStream in = new Ending(from);
@@ -82,7 +82,7 @@ final class StreamingSubmit {
     ByteArrayOutputStream rest = new ByteArrayOutputStream();
     try (JsonParser from = Json.MAPPER.createParser(all);
         JsonGenerator to = Json.MAPPER.createGenerator(new Bounded(rest, bodyBytesMax))) {
-      // What follows is still to be read.
+      // The caller still has to drain the stream.
       from.disable(JsonParser.Feature.AUTO_CLOSE_SOURCE);
       if (from.nextToken() != JsonToken.START_OBJECT) {
         return null;
@@ -122,7 +122,7 @@ final class StreamingSubmit {
     return new Taken(Json.bytes(body), lines);
   }
 
-  /** Pekko's streams fail when they are read again after their end. */
+  /** Keeps returning EOF, because Pekko's streams fail when they are read past their end. */
   private static final class Ending extends FilterInputStream {
     private boolean ended;
 
@@ -144,12 +144,12 @@ final class StreamingSubmit {
     }
   }
 
-  /** The rest of a body has grown too large. */
+  /** Thrown when the body exceeds the limit even without its task list. */
   private static final class TooLarge extends IOException {
     private static final long serialVersionUID = 1L;
   }
 
-  /** Takes so many bytes and no more. */
+  /** An output stream that fails once a byte limit is exceeded. */
   private static final class Bounded extends OutputStream {
     private final OutputStream to;
     private long left;
@@ -174,7 +174,7 @@ final class StreamingSubmit {
     }
   }
 
-  /** The array of texts that a parser is at the beginning of, as JSON again. */
+  /** Validates the array at the parser's position item by item and streams it as JSON. */
   private static final class Lines extends InputStream {
     private final String name;
     private final JsonParser from;
@@ -184,7 +184,10 @@ final class StreamingSubmit {
     private long bytes;
     private boolean ended;
 
-    /** The first one that a program could misread; the others are as good or bad. */
+    /**
+     * The first entry that could be interpreted as code, or null. One such entry is enough to check
+     * the command.
+     */
     private String wild;
 
     Lines(String name, JsonParser from) {

@@ -36,19 +36,22 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Takes jobs in. What is large goes into this node's blob store first; the specification then goes
- * to the home, which is this node unless another one is named. A node that keeps no books names
- * one, and is asked again. The home fetches the blobs before it journals, so that what it
- * acknowledges is all on its own disk.
+ * Handles job submission. Large parts go into this node's blob store, and the specification then
+ * goes to the home, which is this node unless the request names another. A node that is not a home
+ * redirects the client to one. The home fetches the blobs before it writes to its journal, so an
+ * acknowledged job is entirely on the home's disk.
  */
 final class SubmitApi {
-  /** A specification on its way to its home; {@code from} has its blobs. */
+  /** A job specification forwarded to its home. The node {@code from} has the job's blobs. */
   record Forwarded(NodeName from, JobSpec spec, boolean held) {}
 
-  /** No parameter for clients: see {@link #withLines}. */
+  /** An internal parameter that clients cannot set. See {@link #withLines}. */
   private static final String LINES = "lines";
 
-  /** Books, messages and lists hold it as it is; what is large in it has become blobs. */
+  /**
+   * A specification is embedded in job records, messages and lists. This limit applies after its
+   * large parts have become blobs.
+   */
   private static final int SPEC_BYTES_MOST = 256 * 1024;
 
   private static final Resources ONE_CORE = Resources.of(Map.of(Resources.CORES, 1.0));
@@ -93,7 +96,6 @@ final class SubmitApi {
     this.blocking = blocking;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("POST", "jobs", (request, none) -> submit(request), "home", "dry_run")
         .on("POST", "local/jobs", (request, none) -> forwarded(request));
@@ -163,7 +165,7 @@ final class SubmitApi {
     return spec;
   }
 
-  /** The same with a long command as a script of its own. */
+  /** Replaces a long command with a wrapper script that is stored as a blob. */
   private SubmitRequest shortened(SubmitRequest wanted) {
     Optional<String> script = CommandArguments.script(wanted);
     if (script.isEmpty()) {
@@ -176,7 +178,7 @@ final class SubmitApi {
     return Json.parse(Json.bytes(same), SubmitRequest.class);
   }
 
-  /** The same request, whose lines are in the blob store already. */
+  /** Returns a copy of the request that references a task list already in the blob store. */
   static ApiRequest withLines(ApiRequest request, Blob lines) {
     return request.with(LINES, lines.sha256() + " " + lines.bytes());
   }
@@ -186,7 +188,7 @@ final class SubmitApi {
     return new Blob(words[0], Long.parseLong(words[1]));
   }
 
-  /** What no host can lay out would wait for ever. */
+  /** Rejects input files that no host could unpack, because the job would stay pending forever. */
   private void checkFiles(Blob in) {
     if (in == null || !blobs.has(in)) {
       return;
@@ -201,7 +203,10 @@ final class SubmitApi {
     }
   }
 
-  /** A job of a home that nobody knows will never end. One that is away may come back. */
+  /**
+   * Rejects a dependency on an unknown home, which could never be satisfied. An unreachable home is
+   * accepted, because it may return.
+   */
   private void checkHome(JobId job) {
     if (everywhere.nodes().stream().noneMatch(node -> node.name().equals(job.home()))) {
       throw ApiException.refused(
@@ -286,9 +291,10 @@ final class SubmitApi {
   }
 
   /**
-   * Who keeps what this node can't. The job is not passed on at once: who submits learns the home
-   * before it can have the job, so that every repetition goes there, and no other home takes the
-   * job once more when that one, or this node, has gone in between.
+   * Chooses a home when this node is not one. The client is redirected instead of the job being
+   * forwarded, so the client knows the home before the job can exist there. Every retry then goes
+   * to the same home, and no second home accepts the job if that home or this node fails in
+   * between.
    */
   private NodeName home(String key) {
     List<NodeName> homes =
@@ -310,7 +316,10 @@ final class SubmitApi {
     return spec.stdoutFile() != null || spec.stderrFile() != null || brings;
   }
 
-  /** What whoever submits it should know; asked only of a job that wants something special. */
+  /**
+   * Returns a placement note for the submitter. The scheduler is queried only for jobs with node or
+   * resource constraints.
+   */
   private CompletableFuture<Optional<String>> note(JobSpec spec) {
     boolean runsAnywhere =
         spec.on().isEmpty() && spec.excludedNodes().isEmpty() && spec.resources().equals(ONE_CORE);
@@ -348,10 +357,10 @@ final class SubmitApi {
   }
 
   /**
-   * The answer to a submit.
+   * The response to a submit.
    *
-   * @param repeated true when the job had been taken before with the same key
-   * @param note what whoever submitted it should know
+   * @param repeated true if the job was already accepted with the same idempotency key
+   * @param note a remark for the submitter, or null
    */
   private record Accepted(String id, String home, Boolean repeated, String note) {}
 

@@ -33,7 +33,7 @@ final class SubmitDirectoryCheck {
    * The outcome for one job.
    *
    * @param spec the job, with its origin if hosts must prove that they see the directory
-   * @param warning why the job may run among other files than the submitter's, or null
+   * @param warning why the job may see different files than the submitter, or null
    */
   record Result(JobSpec spec, String warning) {}
 
@@ -45,7 +45,7 @@ final class SubmitDirectoryCheck {
   private final boolean isDeputy;
 
   /**
-   * Creates the check of a node.
+   * Creates the check for this node.
    *
    * @param planner null if this node cannot serve files, because it is not the home of its jobs
    */
@@ -92,7 +92,8 @@ final class SubmitDirectoryCheck {
     boolean wantsExports = (requested == null ? setting : requested) == FilesMode.EXPORT;
     Exports exports = wantsExports ? exports(request, spec, isHere, home, cwd) : null;
     if (!needsProof && exports.workingDirectory() == null && !exports.named().isEmpty()) {
-      // The working directory is each node's own, so only the named directories must be reached.
+      // The working directory is local to each node, so only the requested exports must be
+      // accessible.
       path = exports.named().getFirst();
       findings = survey(spec.user(), path);
     }
@@ -157,7 +158,10 @@ final class SubmitDirectoryCheck {
     return request.exports() == null ? List.of() : request.exports();
   }
 
-  /** Returns null if nothing is exported by default, and the job names nothing. */
+  /**
+   * Plans the job's exports. Returns null if exporting is not possible and the job requests no
+   * exports.
+   */
   private Exports exports(
       SubmitRequest request, JobSpec spec, boolean isHere, Path home, Path cwd) {
     boolean isPossible = planner != null && isHere && spec.kind() == Kind.COMMAND;
@@ -175,7 +179,7 @@ final class SubmitDirectoryCheck {
     }
   }
 
-  /** Returns null for a job that uses only a directory of its own. */
+  /** Returns null for a job that uses only its private staging directory. */
   private static String pathToCheck(SubmitRequest request, JobSpec spec) {
     String used = request.usesDirectory();
     if (used != null && (spec.staging() == null || !used.startsWith("/"))) {

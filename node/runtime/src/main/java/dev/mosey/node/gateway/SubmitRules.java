@@ -28,14 +28,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Turns what somebody submitted into a complete, checked specification, or says in one line what is
- * wrong with it. Pure: the time is an argument, and large parts have been stored as blobs before.
+ * Validates a submit request and applies defaults to produce a job specification. Has no side
+ * effects: the time is an argument, and large parts are already stored as blobs.
  *
- * @param leaseShort for what resumes cheaply
- * @param leaseLong for a command that would lose its work
- * @param graceDefault between SIGTERM and SIGKILL
- * @param commandsMove how commands move, when a submit does not say
- * @param tunes what was set of the cluster's leases goes before these
+ * @param leaseShort the default lease for tasks that are cheap to resume
+ * @param leaseLong the default lease for commands that would lose their progress
+ * @param graceDefault the default time between SIGTERM and SIGKILL
+ * @param commandsMove the default migration mode for commands
+ * @param tunes the cluster's tunes; a lease set there overrides these defaults
  */
 record SubmitRules(
     Duration leaseShort,
@@ -50,14 +50,14 @@ record SubmitRules(
   private static final double SECONDS_MAX = 10.0 * 365 * 24 * 3600;
 
   /**
-   * The specification.
+   * Builds the job specification.
    *
-   * @param request what was sent
-   * @param env the environment as stored, or null
-   * @param entries the lines as stored, or null
-   * @param user who asks, when the request does not say
-   * @param now for {@code +SECONDS}
-   * @throws ApiException 422 with the line for the user
+   * @param request the client's request
+   * @param env the stored environment, or null
+   * @param entries the stored task list, or null
+   * @param user the requesting user, used if the request names none
+   * @param now the base for a begin time of the form {@code +SECONDS}
+   * @throws ApiException 422 with a user-facing message if the request is invalid
    */
   JobSpec specify(SubmitRequest request, Blob env, Blob entries, String user, Instant now) {
     refuseNulls(request);
@@ -171,7 +171,7 @@ record SubmitRules(
     return habits;
   }
 
-  /** Its name becomes that of a file at its host. */
+  /** Validates the script's name, which becomes a file name on the host. */
   private static Blob script(SubmitRequest request, Kind kind) {
     if (request.script() == null) {
       return null;
@@ -185,7 +185,10 @@ record SubmitRules(
     return request.script();
   }
 
-  /** What a java machine does beside its program can't be told from work. */
+  /**
+   * Idle limits do not apply to Java programs, because background activity of the JVM is
+   * indistinguishable from work.
+   */
   private static long idleLimit(SubmitRequest request, Kind kind) {
     if (request.idleLimitSeconds() != null
         && (kind != Kind.COMMAND || request.attached() != null)) {
@@ -254,7 +257,10 @@ record SubmitRules(
     return lists;
   }
 
-  /** No word, variable or path of a program can hold one: it would never start. */
+  /**
+   * Rejects NUL characters. Arguments, variables and paths cannot contain them, so the job could
+   * never start.
+   */
   private static void refuseZeros(SubmitRequest request) {
     Map<String, String> texts = new LinkedHashMap<>();
     texts.put("name", request.name());
@@ -280,7 +286,7 @@ record SubmitRules(
         });
   }
 
-  /** What each task runs is said once. */
+  /** Requires {@code commands}, if present, to be the only definition of what each task runs. */
   private static void refuseTwoCommands(SubmitRequest request) {
     if (request.commands() == null) {
       return;
@@ -296,7 +302,7 @@ record SubmitRules(
     }
   }
 
-  /** What a file is called must not become a command. */
+  /** Prevents code injection through entries such as file names. */
   static void refuseMisread(List<String> command, List<String> entries) {
     String entry = new CommandTemplate(command).misread(entries);
     if (entry != null) {
@@ -419,7 +425,7 @@ record SubmitRules(
     return Resources.of(amounts).withLabels(orEmpty(request.where()), 1);
   }
 
-  /** What starts at once is urgent. */
+  /** A job that starts immediately gets the most urgent priority, 0. */
   private static int priority(SubmitRequest request) {
     if (request.attached() != null && request.attached().now()) {
       return 0;
@@ -440,10 +446,10 @@ record SubmitRules(
   }
 
   /**
-   * The tasks of a job.
+   * Returns the job's task indices, or null if the job is not an array.
    *
-   * @param text as it was asked for, or null
-   * @param lines how many there are, a task for each; -1 without any
+   * @param text the requested array specification, or null
+   * @param lines the length of the task list, or -1 if there is no list
    */
   static ArraySpec array(String text, int lines) {
     if (lines == 0) {

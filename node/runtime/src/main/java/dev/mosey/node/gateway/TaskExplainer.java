@@ -26,12 +26,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Puts into words why a process waits, stays or moved, with the figures that decided. Pure. */
+/**
+ * Builds the explanations for {@code mosq why}: why a task is pending, is not migrating or has
+ * migrated, with the values behind the decision. Has no side effects.
+ */
 final class TaskExplainer {
-  /** The clocks of a home and of a host may differ by this and its journal takes its time. */
+  /**
+   * The tolerance for matching a migration to its ledger entry. It covers clock skew between home
+   * and host, and journal latency.
+   */
   private static final long SAME_MOVE_MILLIS = 10_000;
 
-  /** Of so many nodes one by one an answer between nodes has room. */
+  /** The number of per-node results that fit into one response between nodes. */
   private static final int NODES_MOST = 200;
 
   private static final Map<Cause, String> RELEASED_WORDS =
@@ -45,10 +51,10 @@ final class TaskExplainer {
   private TaskExplainer() {}
 
   /**
-   * The answer for one process or job.
+   * Explains one task or job.
    *
-   * @param nodes whether it could run on each of them now
-   * @param named which of them is to be shown; empty: all
+   * @param nodes whether the task could run on each node now
+   * @param named the only node to show, or empty for all
    */
   static WhyView of(
       JobView job,
@@ -72,10 +78,10 @@ final class TaskExplainer {
   }
 
   /**
-   * The same with what the ledgers say about its moves, and what the balancer last said about it.
+   * Adds the ledger details of past migrations and the balancer's latest decision.
    *
-   * @param lines of the ledgers of the nodes that it left
-   * @param stays null when it is not known or does not stay
+   * @param lines the ledger entries from the task's previous hosts
+   * @param stays why the task is not migrating, or null if that is unknown or does not apply
    */
   static WhyView with(WhyView why, List<MoveView> lines, WhyView.Stays stays) {
     List<MoveView> moves = why.moves() == null ? List.of() : judged(why.moves(), lines);
@@ -112,7 +118,7 @@ final class TaskExplainer {
         why.stays());
   }
 
-  /** Each move as its ledger has it; the home's own line where no ledger does. */
+  /** Replaces each migration with its ledger entry. Keeps the home's record if no entry matches. */
   private static List<MoveView> judged(List<MoveView> moves, List<MoveView> lines) {
     return moves.stream()
         .map(
@@ -130,7 +136,10 @@ final class TaskExplainer {
     return Math.abs(line.at().toEpochMilli() - move.at().toEpochMilli());
   }
 
-  /** {@code migrated from alpha to gamma: predicted gain 41 s, paused 18 ms}. */
+  /**
+   * Describes a migration, e.g. {@code migrated from alpha to gamma: predicted gain 41 s, paused 18
+   * ms}.
+   */
   static String sentence(MoveView move) {
     List<String> parts = new ArrayList<>();
     if (move.predictedGainSeconds() != null && move.predictedGainSeconds() > 0) {
@@ -167,7 +176,10 @@ final class TaskExplainer {
     return String.format(Locale.ROOT, Math.abs(seconds) < 9.95 ? "%.1f s" : "%.0f s", seconds);
   }
 
-  /** The words of the {@code reason} field are older than {@link Cause}, and scripts use them. */
+  /**
+   * Returns the value of the {@code reason} field. These values predate {@link Cause}, and scripts
+   * depend on them.
+   */
   private static String releasedWord(Cause cause) {
     return RELEASED_WORDS.getOrDefault(cause, cause.word());
   }
@@ -202,7 +214,7 @@ final class TaskExplainer {
     return "no node can run it" + (why.retryAtMillis() == 0 ? "" : "; next attempt at " + retryAt);
   }
 
-  /** That a node keeps its room for somebody, if one does. */
+  /** Describes the first node with a reservation, or returns an empty string. */
   private static String kept(List<Candidate> nodes) {
     return nodes.stream()
         .filter(node -> node.keptFor() != null)
@@ -272,7 +284,10 @@ final class TaskExplainer {
         Locale.ROOT, "if its host %s, the task %s within %.0f s", condition, fate, loss.seconds());
   }
 
-  /** Of very many nodes those that come nearest: all would not fit into one answer. */
+  /**
+   * Selects the requested node, or all nodes. If they do not fit into one response, keeps those
+   * closest to being able to run the task.
+   */
   private static List<Candidate> only(Optional<NodeName> named, List<Candidate> nodes) {
     if (named.isPresent()) {
       return nodes.stream().filter(each -> named.get().value().equals(each.node())).toList();
@@ -287,10 +302,10 @@ final class TaskExplainer {
   }
 
   /**
-   * The answer for the queue of one home.
+   * Explains the queue of one home.
    *
-   * @param first why the first that waits there does
-   * @param figures of the queue
+   * @param first the explanation for the first pending task
+   * @param figures the queue's statistics
    */
   static WhyView ofHome(WhyView first, Map<String, Double> figures) {
     long waiting = Math.round(figures.get("waiting"));
@@ -316,7 +331,10 @@ final class TaskExplainer {
     return ProcessId.parse(first.id()).home().value();
   }
 
-  /** When no node has room: what keeps it from one where that may change, if there is one. */
+  /**
+   * If no node can run the task now, describes the obstacle on one node, preferring a temporary
+   * one.
+   */
   private static String nearest(List<Candidate> nodes) {
     if (nodes.stream().anyMatch(node -> node.could() || node.keptFor() != null)) {
       return "";
@@ -328,12 +346,13 @@ final class TaskExplainer {
   }
 
   /**
-   * The answer for the queues of all homes.
+   * Explains the queues of all homes.
    *
-   * @param homes where something waits, by {@link #ofHome}, and who did not answer
-   * @param reports how the nodes are: said when there is no one job of which to say where it could
-   *     run
-   * @param named which of the nodes is to be shown; empty: all
+   * @param homes the result of {@link #ofHome} for each home with pending tasks, and the homes that
+   *     did not respond
+   * @param reports the load reports, shown if there is no single job whose candidate nodes could be
+   *     listed
+   * @param named the only node to show, or empty for all
    */
   static WhyView queue(Page<WhyView> homes, List<LoadReport> reports, Optional<NodeName> named) {
     List<WhyView> queues = homes.items();

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Neighbours of an array that are in the same state: so ten thousand fit into one answer.
+ * Consecutive array tasks in the same state. Ranges let an array of ten thousand tasks fit into one
+ * response.
  *
- * @param tasks their indices, as {@code 1-9}, {@code 1-9:2} or {@code 12}
- * @param state one of {@link State}
+ * @param tasks the indices, such as {@code 1-9}, {@code 1-9:2} or {@code 12}
+ * @param state the name of a {@link State}
  */
 record TaskRange(String tasks, String state) {
   private static final int MOST = 1000;
@@ -21,10 +22,10 @@ record TaskRange(String tasks, String state) {
   private record Part(Run run, State state) {}
 
   /**
-   * All elements in their order.
+   * Returns a page of an array's task ranges, in order.
    *
-   * @param states positions by state
-   * @param from the first position that is wanted
+   * @param states the task positions by state
+   * @param from the first position to include
    */
   static Page<TaskRange> page(ArraySpec array, Map<State, TaskRangeSet> states, int from) {
     List<Part> parts =

@@ -7,18 +7,18 @@ import dev.mosey.protocol.job.ArraySpec;
 import java.util.List;
 
 /**
- * What an id in a path means: a whole job {@code alpha.17}, an element {@code alpha.17.3}, or
- * elements {@code alpha.17.3-9}.
+ * The tasks selected by an ID in a request path: a whole job ({@code alpha.17}), one array task
+ * ({@code alpha.17.3}) or a range ({@code alpha.17.3-9}).
  *
  * @param job the job
- * @param first smallest array index, or -1 for the whole job
- * @param last largest array index, or -1
+ * @param first the smallest array index, or -1 for the whole job
+ * @param last the largest array index, or -1 for the whole job
  */
 record TaskSelection(JobId job, int first, int last) {
   /**
-   * Parses an id.
+   * Parses an ID.
    *
-   * @throws ApiException 400 with one line
+   * @throws ApiException 400 if the ID is malformed
    */
   static TaskSelection parse(String text) {
     int dash = text.lastIndexOf('-');
@@ -50,16 +50,16 @@ record TaskSelection(JobId job, int first, int last) {
     return first < 0;
   }
 
-  /** The one process that is meant: an element, or a job of one task. */
+  /** Returns the ID of the first selected array task, or of the job's only task. */
   ProcessId process() {
     return job.process(isWholeJob() ? ProcessId.SINGLE : first);
   }
 
   /**
-   * The positions in the job, or null for all of it.
+   * Returns the selected positions within the array, or null for the whole job.
    *
-   * @param array the job's indices, or null when it has one task
-   * @throws ApiException 404 when the job has none of them
+   * @param array the job's indices, or null if the job is not an array
+   * @throws ApiException 404 if the job has none of the selected indices
    */
   List<Run> positions(ArraySpec array) {
     if (isWholeJob()) {

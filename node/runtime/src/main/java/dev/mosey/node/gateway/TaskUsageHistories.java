@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the processes of this home have used in the course of time, over their moves; also of those
- * that have ended, until there is no room. A file has it after a restart, as it was when it was
- * kept last.
+ * Records the CPU and memory usage of this home's tasks over time and across migrations. Finished
+ * tasks are retained until the size limit is reached. After a restart, the histories are restored
+ * as of the last flush.
  */
 final class TaskUsageHistories {
   private static final Logger LOG = LoggerFactory.getLogger(TaskUsageHistories.class);
@@ -35,7 +35,7 @@ final class TaskUsageHistories {
   private final Map<ProcessId, UsageHistory> curves = new HashMap<>();
   private boolean changed;
 
-  /** Goes on from the file, if there is one. */
+  /** Loads the histories from the file, if it exists. */
   TaskUsageHistories(InstantSource clock, Path file) {
     this.clock = clock;
     this.file = file;
@@ -53,7 +53,7 @@ final class TaskUsageHistories {
 
   private record Kept(Map<String, UsageHistory.State> curves) {}
 
-  /** Writes all of it, if there is news. Blocks. */
+  /** Writes all histories to the file if anything has changed. Blocks. */
   void keep() {
     Map<String, UsageHistory.State> all = new TreeMap<>();
     synchronized (this) {
@@ -76,7 +76,7 @@ final class TaskUsageHistories {
     LOG.warn("event=usage-not-kept reason=\"{}\"", failure.toString());
   }
 
-  /** Takes a point of each that runs. */
+  /** Adds a sample for each running task. */
   synchronized void add(Map<ProcessId, Report.Guest> running) {
     if (curves.size() + running.size() > PROCESSES_MOST) {
       curves.keySet().retainAll(running.keySet());
@@ -93,7 +93,7 @@ final class TaskUsageHistories {
     }
   }
 
-  /** Those of one, with a point of now if it runs. */
+  /** Returns a task's history, first adding a current sample if the task is running. */
   synchronized UsageHistory.Columns of(JobView job) {
     ProcessId id = ProcessId.parse(job.id());
     if (job.ended() == null && job.cpuSeconds() != null && job.rssBytes() != null) {

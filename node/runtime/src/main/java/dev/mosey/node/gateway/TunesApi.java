@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** The tunes: shown, and changed for the whole cluster. */
+/** Lists the tunes and updates them for the whole cluster. */
 final class TunesApi {
   private final ActorQueries asking;
 
@@ -22,7 +22,6 @@ final class TunesApi {
     this.asking = asking;
   }
 
-  /** Adds the entries of the table. */
   void register(Api api) {
     api.on("GET", "tunes", (request, none) -> show(), "limit", "after")
         .on("PATCH", "tunes", (request, none) -> change(request));
@@ -61,7 +60,7 @@ final class TunesApi {
             });
   }
 
-  /** What the first name may have been meant for that is no tune. */
+  /** Suggests what the user may have meant by a rejected name that is not a tune. */
   static String hint(Set<String> refused) {
     for (String name : refused) {
       if (Tune.named(name).isPresent() || Partners.isKey(name)) {

@@ -24,9 +24,9 @@ import org.apache.pekko.japi.function.Creator;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 
 /**
- * {@code PUT /blobs} and {@code HEAD /blobs/SHA256}: what is too large for a request's body goes
- * into this node's blob store first. {@code GET /blobs/SHA256?home=NODE&bytes=N}: what is too large
- * for an answer comes from there, and before that from its home.
+ * Serves the blob routes. Clients use {@code PUT /blobs} and {@code HEAD /blobs/SHA256} to upload
+ * data that is too large for a request body. {@code GET /blobs/SHA256?home=NODE&bytes=N} downloads
+ * a blob from the local store, or streams it from the given node.
  */
 final class Uploads {
   private final ActorSystem<?> system;
@@ -39,11 +39,11 @@ final class Uploads {
     this.blocking = blocking;
   }
 
-  /** Serves a request whose path below the prefix is {@code path}. */
+  /** Serves a blob request. {@code path} is relative to the API prefix. */
   CompletionStage<HttpResponse> serve(HttpRequest request, String path) {
     String method = request.method().value();
     if (path.equals("/blobs") && method.equals("PUT")) {
-      // Syncing what is large takes its time after its last byte.
+      // Syncing a large blob can take a long time after its last byte arrives.
       HttpServer.unhurried(request);
       InputStream body = HttpServer.input(request, system);
       return CompletableFuture.supplyAsync(() -> put(body), blocking);
@@ -64,9 +64,9 @@ final class Uploads {
   }
 
   /**
-   * Reads a submit whose body may be larger than others because of its lines, which are kept here.
+   * Reads a submit that may exceed the body limit, storing its task list as a blob.
    *
-   * @return null when it is too large all the same
+   * @return null if the body is too large even without the task list
    */
   CompletionStage<StreamingSubmit.Taken> submit(HttpRequest request, long bodyBytesMax) {
     HttpServer.unhurried(request);
@@ -105,7 +105,10 @@ final class Uploads {
     }
   }
 
-  /** As it comes from there: an answer that began when all is here would come too late. */
+  /**
+   * Streams a blob from another node as it arrives. Fetching it completely first would delay the
+   * response too long.
+   */
   private HttpResponse passOn(NodeName from, Blob blob) {
     InputStream coming = new BufferedInputStream(blobs.fetcher().stream(from, blob));
     try {

@@ -22,29 +22,28 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * The live page of the cluster: small files as they stand in the source tree, and the libraries
- * that they import. Anybody may read them; the page's data needs the token, which it takes from the
- * address's fragment and so never sends but to the interface. Its policy lets nothing run that does
- * not come from here, nothing be asked but this node, and no text become markup.
+ * Serves the cluster's web page: small files, unchanged from the source tree, and the libraries
+ * that they import. The files are public. The page's data requires the token, which the page reads
+ * from the URL fragment and sends only to the API. The content security policy allows only scripts
+ * from this node and requests to this node, and forbids turning text into markup.
  *
- * <p>The page names its files by addresses that change with them, so that a browser asks for each
- * once.
+ * <p>Asset URLs contain a content hash, so a browser fetches each version only once.
  */
 public final class WebPage {
-  /** Where its files are; the page itself is at the root. */
+  /** The URL prefix of the assets. The page itself is served at the root. */
   static final String FOLDER = "/page/";
 
   private static final String OWN = "/dev/mosey/node/page/";
   private static final String INDEX = "index.html";
 
-  /** Files of libraries, by the names under which modules import them. */
+  /** Maps the name under which a library file is imported to its WebJar and path. */
   private static final Map<String, String> LIBRARIES =
       Map.of(
           "preact.js", "preact dist/preact.module.js",
           "uplot.js", "uplot dist/uPlot.esm.js",
           "uplot.css", "uplot dist/uPlot.min.css");
 
-  /** A file, below the version of all of them or not. */
+  /** Matches an asset name with an optional version prefix. */
   private static final Pattern NAME =
       Pattern.compile("(?:([0-9a-f]+)/)?([a-z]+\\.(?:html|js|css|svg))");
 
@@ -84,20 +83,20 @@ public final class WebPage {
   private final Map<String, Part> parts = new ConcurrentHashMap<>();
   private Part index;
 
-  /** Of the files that the page names; null until somebody asks for it. */
+  /** A hash of all assets that the page references; null until the page is first requested. */
   private volatile String version;
 
-  /** Whether this path is the page's or one of its files'. */
+  /** Returns true if the path refers to the page or one of its assets. */
   public static boolean isFor(String path) {
     return path.equals("/") || path.startsWith(FOLDER);
   }
 
   /**
-   * One of its files.
+   * Serves the page or an asset.
    *
-   * @param path as {@link #isFor} takes it
-   * @param known the tag of what the browser has already, or null
-   * @throws ApiException 404
+   * @param path a path that {@link #isFor} accepts
+   * @param known the ETag of the browser's cached copy, or null
+   * @throws ApiException 404 if there is no such file
    */
   public HttpResponse response(String path, String known) {
     Matcher name = NAME.matcher(path.equals("/") ? INDEX : path.substring(FOLDER.length()));
@@ -116,7 +115,7 @@ public final class WebPage {
         : answer.withEntity(HttpEntities.create(part.type(), part.bytes()));
   }
 
-  /** Null when there is none. */
+  /** Returns the asset, or null if it does not exist. */
   private Part part(String name) {
     return name.equals(INDEX) ? index() : parts.computeIfAbsent(name, WebPage::load);
   }
@@ -162,7 +161,7 @@ public final class WebPage {
     return "/META-INF/resources/webjars/%s/%s/%s".formatted(words[0], version(words[0]), words[1]);
   }
 
-  /** As its jar says, so that the pom alone names it. */
+  /** Reads a library's version from its JAR, so that the version is specified only in the POM. */
   private static String version(String library) throws IOException {
     String about = "/META-INF/maven/org.webjars.npm/" + library + "/pom.properties";
     Properties properties = new Properties();

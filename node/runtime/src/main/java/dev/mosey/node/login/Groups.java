@@ -7,14 +7,17 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who belongs to which group of the machine, wherever it has that from: files, LDAP and others. */
+/**
+ * Checks Unix group membership with {@code id}, which covers all of the machine's sources, such as
+ * files and LDAP.
+ */
 final class Groups {
   private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
   private static final long PATIENCE_SECONDS = 5;
 
   private Groups() {}
 
-  /** Whether a user belongs to a group; false when the machine does not say. */
+  /** Returns true if the user belongs to the group. Returns false if the lookup fails. */
   static boolean has(String group, String user) {
     try {
       Process id =

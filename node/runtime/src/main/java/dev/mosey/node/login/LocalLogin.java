@@ -29,37 +29,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A socket of the machine by which whoever connects gets a token of their own: for the user that
- * the kernel names, and for no other. They say for how many seconds they want it, in one line, and
- * are answered a {@link Pass}, or a {@link Problem}.
+ * Issues personal tokens over a Unix domain socket. A client can get a token only for the user that
+ * the kernel reports as the socket's peer. The client sends the token lifetime in seconds on one
+ * line, and receives a {@link Pass} or a {@link Problem}.
  */
 public final class LocalLogin implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalLogin.class);
 
-  /** Somebody who connects and says nothing is sent away then. */
+  /** A client that sends no request within this time is disconnected. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-  /** So many may one user have open at once: nobody keeps others out. */
+  /** Keeps one user from locking others out. */
   private static final int EACH_MOST = 16;
 
   private static final int LINE_MOST = 64;
   private static final long RETRY_MILLIS = 200;
   private static final int BAD_REQUEST = 400;
 
-  /** Makes the tokens. */
+  /** Creates signed tokens. */
   @FunctionalInterface
   public interface Signer {
-    /** A token for this user, until then. */
+    /** Returns a token for the user that expires at the given time. */
     String sign(String user, boolean administrator, Instant until);
   }
 
   /**
-   * What is handed out.
+   * The inputs for issuing tokens.
    *
-   * @param signer makes the tokens
+   * @param signer signs the tokens
    * @param administrators the Unix group of administrators
    * @param node this node's name
-   * @param url where programs on this machine ask it
+   * @param url the API URL for programs on this machine
    */
   public record Parts(
       Signer signer, String administrators, String node, String url, InstantSource clock) {}
@@ -76,9 +76,9 @@ public final class LocalLogin implements AutoCloseable {
   }
 
   /**
-   * Listens. A socket that nobody listens on any more is replaced.
+   * Starts listening, replacing a stale socket file if there is one.
    *
-   * @throws IOException with a sentence for the user
+   * @throws IOException with a user-facing message
    */
   public static LocalLogin open(Path socket, Parts parts) throws IOException {
     Path directory = socket.getParent();
@@ -133,7 +133,8 @@ public final class LocalLogin implements AutoCloseable {
 
   private static void pause() {
     try {
-      // sleeps because whoever waits is still there: with no descriptor left it would fail at once
+      // sleeps because the connection is still pending: without a free descriptor, accept would
+      // spin
       Thread.sleep(RETRY_MILLIS);
     } catch (InterruptedException ending) {
       Thread.currentThread().interrupt();
@@ -161,7 +162,7 @@ public final class LocalLogin implements AutoCloseable {
     try {
       channel.close();
     } catch (IOException closed) {
-      // That is what is wanted.
+      // The connection is being discarded anyway.
     }
   }
 
@@ -196,8 +197,8 @@ public final class LocalLogin implements AutoCloseable {
   @Override
   public void close() {
     try {
-      server.close(); // The file stays: so tools know that a node was here, and may come back.
-      listener.join(PATIENCE); // As long as it waits for somebody the kernel takes them in.
+      server.close(); // The socket file stays, so that tools know that the node may return.
+      listener.join(PATIENCE); // The kernel accepts connections until the listener leaves accept().
     } catch (IOException closed) {
       LOG.debug("event=login-ends reason=\"{}\"", closed.toString());
     } catch (InterruptedException ending) {

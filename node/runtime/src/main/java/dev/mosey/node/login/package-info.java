@@ -1,2 +1,2 @@
-/** How people on this machine are known to its node: by the kernel's word. */
+/** Authenticates local users to their node through the peer credentials of a Unix domain socket. */
 package dev.mosey.node.login;

@@ -5,28 +5,27 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A user as this machine knows it.
+ * A Unix account on this machine.
  *
- * @param name by which it is the same person on every machine
- * @param user its number here
- * @param group the number of its own group
- * @param groups those of all groups that it belongs to
- * @param home its home directory
- * @param shell its shell
+ * @param name the user name, which identifies the user across machines
+ * @param user the local user ID
+ * @param group the primary group ID
+ * @param groups the IDs of all the user's groups
+ * @param home the home directory
+ * @param shell the login shell
  */
 public record Account(
     String name, int user, int group, List<Integer> groups, Path home, String shell) {
-  /** Checks nothing: it is as the machine says. */
+  /** Does not validate the values, which come from the system's name service. */
   public Account {
     groups = List.copyOf(groups);
   }
 
-  /** The numbers of its groups with spaces between them. */
+  /** Returns the group IDs, separated by spaces. */
   public String groupNumbers() {
     return groups.stream().map(Integer::toUnsignedString).collect(Collectors.joining(" "));
   }
 
-  /** Whether it may do anything to anybody. */
   public boolean isRoot() {
     return user == 0;
   }

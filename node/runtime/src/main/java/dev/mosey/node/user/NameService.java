@@ -13,15 +13,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks the C library for users: it knows of files, LDAP and whatever else a machine has. */
+/**
+ * Looks up users through the C library, which covers all configured sources, such as files and
+ * LDAP.
+ */
 final class NameService {
-  /** A pointer to text that ends with a zero byte. */
-  @SuppressWarnings("restricted") // the C library promises that it ends
+  /** A pointer to a NUL-terminated string. */
+  @SuppressWarnings("restricted") // libc guarantees the terminating NUL
   private static final AddressLayout TEXT =
       ValueLayout.ADDRESS.withTargetLayout(
           MemoryLayout.sequenceLayout(Integer.MAX_VALUE, ValueLayout.JAVA_BYTE));
 
-  // struct passwd: name, password, user, group, remark, home directory, shell.
+  // The layout of struct passwd: name, password, UID, GID, GECOS, home directory, shell.
   private static final int PASSWD_BYTES = 48;
   private static final int USER_AT = 16;
   private static final int GROUP_AT = 20;
@@ -59,9 +62,9 @@ final class NameService {
   }
 
   /**
-   * The user of this name, or null when there is none.
+   * Returns the account with this name, or null if there is none.
    *
-   * @throws IOException when that can't be found out now
+   * @throws IOException if the lookup fails
    */
   static Account find(String name) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
@@ -92,7 +95,10 @@ final class NameService {
     }
   }
 
-  /** What some sources answer for a name that they do not have: ENOENT, ESRCH, EBADF, EPERM. */
+  /**
+   * Returns true for the errors by which some sources report an unknown name: ENOENT, ESRCH, EBADF
+   * and EPERM.
+   */
   private static boolean isUnknown(int error) {
     return error == 2 || error == 3 || error == 9 || error == 1;
   }

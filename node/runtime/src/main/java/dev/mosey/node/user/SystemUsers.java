@@ -19,14 +19,17 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The users of this machine, in a shared cluster: each one's files are touched by that one. */
+/**
+ * Implements {@link Users} for a multi-user cluster: each user's files are accessed with that
+ * user's credentials.
+ */
 public final class SystemUsers implements Users {
   private static final Logger LOG = LoggerFactory.getLogger(SystemUsers.class);
 
-  /** Then it is asked again: somebody may have been added, or have come into a group. */
+  /** Older cache entries are refreshed, because users and group memberships can change. */
   private static final long FRESH_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** Then nothing goes on before that is answered. */
+  /** Older cache entries are not used; the caller waits for a new lookup. */
   private static final long LAST_NANOS = Duration.ofMinutes(5).toNanos();
 
   private static final long PATIENCE_NANOS = Duration.ofSeconds(30).toNanos();
@@ -36,9 +39,9 @@ public final class SystemUsers implements Users {
   private static final int KNOWN_MAX = 10_000;
 
   /**
-   * What the machine said.
+   * A cached lookup result.
    *
-   * @param account null: there is none of that name
+   * @param account the account, or null if there is no such user
    */
   private record Known(Account account, long atNanos) {
     long ageNanos() {
@@ -52,10 +55,10 @@ public final class SystemUsers implements Users {
   private final Map<String, CompletableFuture<Account>> asking = new ConcurrentHashMap<>();
 
   /**
-   * Nobody was looked for yet.
+   * Creates an instance with an empty cache.
    *
-   * @param rootToo whether root's jobs may run, too
-   * @param patience how long something may take without a sign of life
+   * @param rootToo whether jobs submitted by root may run
+   * @param patience how long a file operation may go without progress
    */
   public SystemUsers(boolean rootToo, Duration patience) {
     this.rootToo = rootToo;
@@ -94,7 +97,10 @@ public final class SystemUsers implements Users {
     return account.isRoot() && !rootToo ? "the node does not run jobs as root" : null;
   }
 
-  /** Null when there is none. What was said a while ago counts while it is asked for again. */
+  /**
+   * Returns the account, or null if there is none. A stale cached account is returned while it is
+   * being refreshed.
+   */
   private Account find(String user, long patienceNanos) throws IOException {
     Known last = known.get(user);
     if (last != null && last.ageNanos() < FRESH_NANOS) {
@@ -116,7 +122,7 @@ public final class SystemUsers implements Users {
     }
   }
 
-  /** On a thread of its own: a directory service may take long to answer. */
+  /** Looks the user up on a separate thread, because a directory service can be slow. */
   private CompletableFuture<Account> ask(String user) {
     CompletableFuture<Account> answer = new CompletableFuture<>();
     Thread.ofPlatform()
@@ -170,7 +176,10 @@ public final class SystemUsers implements Users {
     Files.setAttribute(directory, "unix:uid", account.user(), LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Its user can put other things there at any moment, but not another directory in its place. */
+  /**
+   * The user can change the directory's contents at any time, but cannot replace the directory
+   * itself.
+   */
   @Override
   public void deleteDirectory(Path directory) throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {

@@ -11,20 +11,20 @@ import java.lang.invoke.MethodHandle;
 import java.util.List;
 
 /**
- * With whose rights the calling thread opens, makes and removes files. Linux keeps that for each
- * thread apart, as long as it is asked directly: the C library's {@code setgroups} would change all
- * of them.
+ * Switches the credentials with which the calling thread accesses files. Linux keeps credentials
+ * per thread only at the system call level: the C library's {@code setgroups} would change all
+ * threads.
  *
- * <p>A thread that has taken a user's rights has none of root's, not even to go beyond a quota. It
- * is root for everything but files all the same, so that its user can neither signal nor trace it.
+ * <p>A thread with a user's credentials has none of root's capabilities, so it cannot even exceed a
+ * quota. Its real and effective IDs remain root's, so the user can neither signal nor trace it.
  */
 final class ThreadCredentials {
   private static final int CAPABILITY_VERSION = 0x20080522;
 
-  /** Two sets of 32 rights, each in force, allowed and inherited. */
+  /** Two groups of 32 capabilities, each with an effective, a permitted and an inheritable mask. */
   private static final int CAPABILITY_WORDS = 6;
 
-  /** Neither call changes anything for this number; both tell what is. */
+  /** Given this invalid ID, setfsuid and setfsgid change nothing and return the current ID. */
   private static final int ASK = -1;
 
   private static final MethodHandle USER = function("setfsuid", ValueLayout.JAVA_INT);
@@ -45,7 +45,7 @@ final class ThreadCredentials {
         FunctionDescriptor.of(ValueLayout.JAVA_INT, arguments));
   }
 
-  @SuppressWarnings("restricted") // as above
+  @SuppressWarnings("restricted") // fixed signature, checked by the tests
   private static MethodHandle call() {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(
@@ -58,7 +58,7 @@ final class ThreadCredentials {
         Linker.Option.firstVariadicArg(1));
   }
 
-  /** The number of the system call {@code setgroups}; 0 where it is not known. */
+  /** Returns the system call number of {@code setgroups}, or 0 on an unknown architecture. */
   private static long setgroups() {
     return switch (System.getProperty("os.arch")) {
       case "amd64" -> 116;
@@ -70,9 +70,9 @@ final class ThreadCredentials {
   }
 
   /**
-   * Takes the rights of a user, in place of those of the daemon, which must be root.
+   * Switches to a user's credentials. The daemon must run as root.
    *
-   * @throws IOException when it has not got them; then {@link #giveBack} is still due
+   * @throws IOException if the switch fails; {@link #giveBack} must still be called
    */
   static void take(int user, int group, List<Integer> groups) throws IOException {
     boolean taken = setGroups(groups) && set(GROUP, group) && set(USER, user) && allow(user == 0);
@@ -81,7 +81,10 @@ final class ThreadCredentials {
     }
   }
 
-  /** Takes the daemon's rights again; false when that failed: the thread must end. */
+  /**
+   * Restores the daemon's credentials. Returns false on failure, in which case the thread must
+   * exit.
+   */
   static boolean giveBack() {
     return allow(true) && set(USER, 0) && set(GROUP, 0) && setGroups(List.of());
   }
@@ -101,7 +104,7 @@ final class ThreadCredentials {
     }
   }
 
-  /** The calls themselves do not say whether they have done it. */
+  /** Sets the ID and reads it back, because setfsuid and setfsgid do not report errors. */
   private static boolean set(MethodHandle call, int number) {
     try {
       int before = (int) call.invokeExact(number);
@@ -113,7 +116,7 @@ final class ThreadCredentials {
     }
   }
 
-  /** Puts all rights into force that root has here, or none of them. */
+  /** Makes either all permitted capabilities effective, or none. */
   private static boolean allow(boolean all) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment header = arena.allocate(ValueLayout.JAVA_INT, 2);

@@ -2,7 +2,10 @@ package dev.mosey.node.user;
 
 import java.io.IOException;
 
-/** This machine runs no jobs of that user, as far as it knows for certain. */
+/**
+ * Thrown when a user definitely cannot run jobs on this machine, as opposed to a lookup that
+ * failed.
+ */
 public final class UnknownUserException extends IOException {
   private static final long serialVersionUID = 1L;
 

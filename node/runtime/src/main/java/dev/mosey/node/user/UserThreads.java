@@ -20,17 +20,17 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Threads that act for users, each for one at a time. What a user has put in the way, like a pipe
- * that nobody writes to, holds up only a few of them, and whoever waits for longer than is usual is
- * told so.
+ * A thread pool that runs file operations with a user's credentials. An operation that blocks, for
+ * example on a named pipe without a writer, ties up only that user's few threads, and its caller
+ * gets a timeout.
  */
 final class UserThreads {
   private static final int AT_ONCE = 4;
 
-  /** Then nothing more is begun for that user. */
+  /** A user with this many stuck operations cannot start new ones. */
   private static final int STUCK_MAX = 2;
 
-  /** Who waits for no longer than this does not wait for more either. */
+  /** Shorter timeouts are not extended, even if the operation is making progress. */
   private static final long SHORT_NANOS = 1_000_000_000;
 
   private final long patienceNanos;
@@ -41,10 +41,13 @@ final class UserThreads {
     this.patienceNanos = patience.toNanos();
   }
 
-  /** What is done for one user at once, and what of it was given up and still goes on. */
+  /**
+   * One user's concurrency limit, and the number of operations that timed out but are still
+   * running.
+   */
   private record Lane(Semaphore places, AtomicInteger stuck) {}
 
-  /** A thread, and for whom it acts now. */
+  /** A pool thread and the account whose credentials it currently has. */
   private static final class Acting extends Thread {
     private Account account;
 
@@ -113,7 +116,7 @@ final class UserThreads {
     try {
       ThreadCredentials.take(account.user(), account.group(), account.groups());
       result = work.done();
-    } catch (Throwable e) { // whatever it is, it is for whoever waits
+    } catch (Throwable e) { // Every failure is passed to the caller.
       failure = e;
     }
     boolean isItself = ThreadCredentials.giveBack();
@@ -137,7 +140,8 @@ final class UserThreads {
       try {
         return done.get(patienceNanos, TimeUnit.NANOSECONDS);
       } catch (TimeoutException late) {
-        // Who only waits uses no processor; a large file is copied for as long as it takes.
+        // Keep waiting while the thread uses CPU time, as in a large copy. A blocked thread uses
+        // none.
         long now = threads.getThreadCpuTime(acting.threadId());
         if (now == used || patienceNanos < SHORT_NANOS) {
           throw late;
@@ -147,7 +151,7 @@ final class UserThreads {
     }
   }
 
-  /** What the work threw, as if it had been done here. */
+  /** Rethrows an operation's unchecked failure, or returns any other failure as an IOException. */
   private static IOException failure(Throwable cause) {
     return switch (cause) {
       case IOException e -> e;

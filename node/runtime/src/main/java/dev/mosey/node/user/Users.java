@@ -11,62 +11,68 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * For whom a node works. Whatever it does to files that a user has named, or could have replaced,
- * it does by {@link #as}: then nobody gets more through it than by hand.
+ * Accesses files on behalf of a node's users. Every operation on a file that a user has named or
+ * could have replaced must go through {@link #as}, so that the daemon gives no user more access
+ * than that user already has.
  */
 public interface Users {
-  /** All is done by, and belongs to, whoever runs the daemon. */
+  /** Single-user mode, in which everything runs as the daemon's user. */
   Users ONE = new OnePerson();
 
-  /** Something that is done to files. */
+  /** A file operation that returns a result. */
   @FunctionalInterface
   interface Work<T> {
-    /** Does it. */
     T done() throws IOException;
   }
 
-  /** The same without a result. */
+  /** A file operation without a result. */
   @FunctionalInterface
   interface Deed {
-    /** Does it. */
     void done() throws IOException;
   }
 
-  /** Whether it is known without asking anybody who this is; then nothing below waits for it. */
+  /**
+   * Returns true if a lookup result for the user is cached, so that the other methods normally do
+   * not wait for the name service.
+   */
   boolean isKnown(String user);
 
   /**
-   * As whom the jobs of this user run; null as whoever runs the daemon.
+   * Returns the account under which the user's jobs run, or null if they run as the daemon's user.
    *
-   * @throws UnknownUserException if none can run here
-   * @throws IOException if that can't be found out now
+   * @throws UnknownUserException if the user cannot run jobs on this machine
+   * @throws IOException if the lookup fails
    */
   Account account(String user) throws IOException;
 
-  /** Why no job of this user can run here, or null. */
+  /** Returns the reason why the user cannot run jobs on this machine, or null if the user can. */
   String unable(String user);
 
   /**
-   * Does it with the rights of this user to files, and none of the daemon's.
+   * Runs the operation with the user's file permissions instead of the daemon's.
    *
-   * @throws IOException what the work throws; that there is no such user here; or that it takes
-   *     longer than it may without a sign of life
+   * @throws IOException if the operation fails, the user does not exist, or the operation makes no
+   *     progress within the timeout
    */
   <T> T as(String user, Work<T> work) throws IOException;
 
-  /** Whether this user can have it as a working directory; also false when that takes long. */
+  /**
+   * Returns true if the path is a directory that is visible to the user. Returns false if the check
+   * times out.
+   */
   boolean hasDirectory(String user, Path directory);
 
   /**
-   * Makes a directory that is this user's alone, below one that only the daemon can change; where
-   * all is one person's it comes with what is put there.
+   * Creates a directory that is private to the user. Its parent must be writable only by the
+   * daemon. In single-user mode this does nothing, and the directory is created with its first
+   * file.
    */
   void makeDirectory(String user, Path directory) throws IOException;
 
-  /** Deletes such a directory, be it there or not, with all that its user has put there. */
+  /** Recursively deletes a directory created by {@link #makeDirectory}, if it exists. */
   void deleteDirectory(Path directory) throws IOException;
 
-  /** The same without a result. */
+  /** Like {@link #as}, for an operation without a result. */
   default void run(String user, Deed deed) throws IOException {
     as(
         user,
@@ -76,7 +82,10 @@ public interface Users {
         });
   }
 
-  /** What is to be read with this user's rights, for somebody who writes it with the daemon's. */
+  /**
+   * Wraps a stream so that it is read with the user's permissions, while the caller keeps the
+   * daemon's.
+   */
   default InputStream reading(String user, InputStream in) {
     return new FilterInputStream(in) {
       @Override
@@ -96,7 +105,10 @@ public interface Users {
     };
   }
 
-  /** The same of what is written, which also counts for this user's quota. */
+  /**
+   * Wraps a stream so that it is written with the user's permissions and counts against the user's
+   * quota.
+   */
   default OutputStream writing(String user, OutputStream out) {
     return new OutputStream() {
       @Override
@@ -117,16 +129,16 @@ public interface Users {
   }
 
   /**
-   * Threads that write users' files: where there are many, none of them waits for another's file
-   * system.
+   * Creates an executor for writing users' files. In multi-user mode it is unbounded, so that one
+   * user's slow file system cannot block other users.
    *
-   * @param atOnce how many write at once for one
+   * @param atOnce the number of threads in single-user mode
    */
   default ExecutorService threads(String name, int atOnce) {
     return Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name, 1).factory());
   }
 
-  /** A cluster of one person, as it has always been. */
+  /** The single-user implementation, which runs every operation directly. */
   final class OnePerson implements Users {
     private OnePerson() {}
 

@@ -1,5 +1,5 @@
 /**
- * Whose files a node touches: those of the one person whom it serves, or of the many users of a
- * shared cluster, each with that user's own rights.
+ * File access on behalf of users: directly in single-user mode, or with each user's own credentials
+ * in a multi-user cluster.
  */
 package dev.mosey.node.user;

@@ -16,16 +16,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.CRC32;
 
 /**
- * A file to which a stream is added behind what others write there. How far it is stands in a
- * hidden file beside it, written before each part, so that after a restart no part is missing and
- * none is there twice.
+ * Appends an output stream of a task to a file that other writers may share. Before each chunk, the
+ * position is saved in a hidden progress file in the same directory, so that a restart neither
+ * loses nor duplicates a chunk.
  */
 final class AppendedFile {
   private static final int PART_BYTES = 1 << 20;
 
   /**
-   * Whoever has noted where a file ends must be the next to write there. Each user has an object of
-   * their own, for nobody is to wait for another's file system.
+   * Locks that make recording the file size and appending a chunk atomic. There is one lock per
+   * user, so that a slow file system does not block other users.
    */
   private static final Map<String, Object> TURNS = new ConcurrentHashMap<>();
 
@@ -37,19 +37,19 @@ final class AppendedFile {
   private final Path file;
   private final Path noteFile;
 
-  /** How much of the stream is in the file, and which incarnation wrote the last of it. */
+  /** The stream offset up to which output has been appended. */
   private long at;
 
   private int seen = Integer.MAX_VALUE;
 
   /**
-   * What is about to be added.
+   * Describes the chunk that is about to be appended.
    *
-   * @param at where it begins in the stream
-   * @param seen the incarnation that wrote it
-   * @param end where it begins in the file
-   * @param length of it
-   * @param sum of its bytes
+   * @param at the start of the chunk in the stream
+   * @param seen the attempt that wrote the chunk
+   * @param end the start of the chunk in the file
+   * @param length the chunk size in bytes
+   * @param sum the CRC-32 of the chunk
    */
   private record Note(long at, int seen, long end, int length, long sum) {
     private static final int BYTES = 32;
@@ -60,7 +60,10 @@ final class AppendedFile {
       return bytes.flip();
     }
 
-    /** Null for what is none: its user can write there, too. */
+    /**
+     * Parses a progress file. Returns null for invalid content, which is possible because the user
+     * can write to the file.
+     */
     static Note of(byte[] saved) {
       if (saved.length < BYTES) {
         return null;
@@ -74,7 +77,6 @@ final class AppendedFile {
     }
   }
 
-  /** The stream of a process, and the file that it is added to. */
   AppendedFile(OutputStore output, Users users, String user, ProcessId id, int stream, Path file)
       throws IOException {
     this.output = output;
@@ -87,7 +89,7 @@ final class AppendedFile {
     users.run(user, this::goOn);
   }
 
-  /** From where an earlier daemon stopped, if one did. */
+  /** Restores the position that a previous daemon saved, if any. */
   private void goOn() throws IOException {
     try (InputStream in = Files.newInputStream(noteFile)) {
       Note note = Note.of(in.readNBytes(Note.BYTES));
@@ -96,7 +98,7 @@ final class AppendedFile {
         at = note.at + (isThere(note) ? note.length : 0);
       }
     } catch (NoSuchFileException none) {
-      // It begins.
+      // Nothing has been appended yet.
     }
   }
 
@@ -117,10 +119,11 @@ final class AppendedFile {
   }
 
   /**
-   * Adds what has come since; of an attempt that was given up meanwhile the rest first.
+   * Appends new output. If an attempt was abandoned since the last call, its remaining output is
+   * appended first.
    *
-   * @param to the file, open to append
-   * @return whether more was written than its home could keep
+   * @param to the file, opened for appending
+   * @return true if the home has truncated the output
    */
   boolean grow(FileChannel to) throws IOException {
     if (seen != Integer.MAX_VALUE && seen != output.state(id, stream).incarnation()) {
@@ -157,7 +160,7 @@ final class AppendedFile {
             }
           });
     } finally {
-      at = part.from() + bytes.position(); // on a full disk not all of it
+      at = part.from() + bytes.position(); // A full disk can cause a partial write.
     }
   }
 
@@ -166,11 +169,12 @@ final class AppendedFile {
         FileChannel.open(noteFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       to.write(note.bytes(), 0);
     } catch (IOException onlyTheFileItself) {
-      // Its user may write there and nowhere beside it: after a restart a part may come twice.
+      // The user can write to the output file but not to its directory. A restart may then
+      // duplicate a chunk.
     }
   }
 
-  /** Nothing more comes, and it is known on the disk that all is there. */
+  /** Deletes the progress file. Call only after the end of the output is durably recorded. */
   void forget() throws IOException {
     users.as(user, () -> Files.deleteIfExists(noteFile));
   }

@@ -5,14 +5,14 @@ import dev.mosey.policy.home.BooksReply;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A command that waits for its turn.
+ * A command that waits for the next batch.
  *
- * @param replyTo null when nobody waits for the answer
+ * @param replyTo the recipient of the reply, or null if no reply is expected
  */
 record BatchItem(BooksCommand command, ActorRef<BooksReply> replyTo) {
   private static final long BYTES = 1024;
 
-  /** About how much it takes here, and in a record. */
+  /** Returns the approximate size of the command in memory and in a journal record. */
   long bytes() {
     return command instanceof BooksCommand.Submit submit && submit.spec() != null
         ? BYTES + submit.spec().command().stream().mapToLong(String::length).sum()

@@ -17,30 +17,31 @@ import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
 
 /**
- * Writes the records of {@link HomeActor} down, and brings the books back from them: one record is
- * one sync. It decides nothing, so that the home can answer its hosts however long a sync takes.
+ * Persists the journal records of {@link HomeActor}, with one sync per record, and recovers the job
+ * records from the journal. The entity makes no decisions, so the home can reply to hosts during a
+ * slow sync.
  *
- * <p>Once recovered, the home changes the {@link PersistentHomeState}, and never what a snapshot
- * holds while a write is under way; this entity reads it then alone.
+ * <p>After recovery, the home actor mutates the {@link PersistentHomeState}. This entity reads the
+ * state only during a write, when the home changes nothing that a snapshot contains.
  *
- * <p>A failed write ends it; the home then makes a new one, which begins with the journal. It is
- * not restarted by supervision, because Pekko would begin again with the same empty state, and
- * these books change in place.
+ * <p>A failed write stops the entity, and the home creates a new one that replays the journal.
+ * Supervision cannot be used for this: Pekko would reuse the initial state object, which has been
+ * mutated.
  */
 final class BooksEntity
     extends EventSourcedBehavior<BooksEntity.Command, BooksRecord, PersistentHomeState> {
   private static final int SNAPSHOTS_KEPT = 2;
 
-  /** What the entity understands. */
+  /** The messages that the entity accepts. */
   sealed interface Command {}
 
-  /** Journals what a turn has applied already, and tells {@link Home.Written}. */
+  /** Persists a batch that is already applied in memory, then sends {@link Home.Written}. */
   record Write(long batch, BooksRecord record) implements Command {}
 
-  /** Writes a snapshot and tells {@link Home.Closed}. */
+  /** Writes a snapshot, then sends {@link Home.Closed}. */
   record Close(BooksRecord last) implements Command {}
 
-  /** Ends: what was applied and not written is void. */
+  /** Stops the entity. Changes that were applied but not persisted are discarded. */
   record Discard() implements Command {}
 
   private final ActorContext<Command> context;
@@ -63,9 +64,9 @@ final class BooksEntity
   }
 
   /**
-   * The entity.
+   * Creates the entity.
    *
-   * @param historyAt how far the history has come when it begins
+   * @param historyAt the sequence number of the last journal record that the history covers
    */
   static Behavior<Command> create(
       HomeDependencies parts, ActorRef<Home.Command> home, long historyAt) {

@@ -4,11 +4,10 @@ import dev.mosey.protocol.event.BooksEvent;
 import java.util.List;
 
 /**
- * One record of the journal: what one batch of commands changed, in order. It is stored whole or
- * not at all.
+ * A journal record with the events of one batch of commands. A record is stored atomically.
  *
- * @param events in the order in which they happened; empty in the record that a clean stop leaves
- *     for its snapshot
+ * @param events the events in order; empty in the record that triggers the snapshot at a clean
+ *     shutdown
  */
 public record BooksRecord(List<BooksEvent> events) {
   public BooksRecord {

@@ -16,42 +16,42 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * The books as readers see them: a second copy, which follows what is on the disk. So the longest
- * list stops no write, and a write that takes long stops no reader.
+ * A read replica of the job records that follows committed writes. Queries run here, so that long
+ * listings and slow writes do not block each other.
  */
 final class BooksReplica {
-  /** What the home tells it, in the order in which it happened. */
+  /** The messages that the home sends to the replica, in order of occurrence. */
   sealed interface Command {}
 
-  /** The books were opened; these copies are its own from now on. */
+  /** The job records were opened. The replica takes ownership of these copies. */
   record Opened(Books books, HomeLinks links, SortedMap<Long, List<HistoryRow>> unprojected)
       implements Command {}
 
   /**
-   * A batch is on the disk.
+   * A batch was committed.
    *
-   * @param sequenceNumber of its record
-   * @param rows that the history lacks
+   * @param sequenceNumber the sequence number of the batch's journal record
+   * @param rows the rows that are not yet in the history
    */
   record Written(List<BooksEvent> events, long sequenceNumber, List<HistoryRow> rows)
       implements Command {}
 
-  /** What was heard of hosts, a copy, and what else readers are told. */
+  /** A copy of the latest host state and fair-share usage. */
   record Heard(HomeLinks links, Map<String, Double> shares) implements Command {}
 
-  /** The history has everything up to this record. */
+  /** The history now covers all journal records up to this one. */
   record Projected(long sequenceNumber) implements Command {}
 
-  /** More of their output is there. */
+  /** New output of these tasks is available. */
   record Wrote(Set<ProcessId> processes) implements Command {}
 
-  /** A question. */
+  /** A query to run against the replica. */
   record Look(Home.Read<?> read) implements Command {}
 
-  /** Somebody waits for the next change of a process. */
+  /** A request to be notified of the next change of a task. */
   record Watch(Home.NextChange wish) implements Command {}
 
-  /** Who waits, and what the process looked like then. */
+  /** A pending watch request, with the task's state and host at the time of the request. */
   private record Watcher(Home.NextChange wish, String seen) {
     long job() {
       return wish.process().job();
@@ -72,7 +72,7 @@ final class BooksReplica {
     this.parts = parts;
   }
 
-  /** Answers nobody before it has been given books. */
+  /** Creates the replica, which defers all requests until the job records are opened. */
   static Behavior<Command> create(HomeDependencies parts) {
     return Behaviors.setup(
         context -> {
@@ -151,7 +151,7 @@ final class BooksReplica {
     }
   }
 
-  /** Tells who waits for one of these jobs, or for a process that looks different now. */
+  /** Notifies the watchers of the given jobs, and those whose task has changed state or host. */
   private void changed(Set<Long> jobs) {
     if (watchers.isEmpty()) {
       return;

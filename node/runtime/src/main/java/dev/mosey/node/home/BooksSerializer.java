@@ -19,16 +19,16 @@ import java.util.Map;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * Writes a home's journal and snapshots as CBOR under logical names with a version, so that classes
- * may be renamed and moved. Fields are only ever added; a name that this program does not know was
- * written by a newer one, and the books stay shut rather than be read by halves.
+ * Serializes a home's journal and snapshots as CBOR. Manifests are versioned logical names, so
+ * classes can be renamed and moved. Fields may only be added. An unknown type name comes from a
+ * newer version; recovery then fails instead of loading partial job records.
  *
- * <p>Repeated strings are written once (CBOR string references): the names of fields would
- * otherwise be most of a record.
+ * <p>Repeated strings are written once, using CBOR string references, because field names would
+ * otherwise make up most of a record.
  */
 public final class BooksSerializer extends SerializerWithStringManifest
     implements StreamedSerializer {
-  /** Unique among the serializers of a node; never changed. */
+  /** The Pekko serializer ID. Must be unique within a node and must never change. */
   public static final int IDENTIFIER = 17_355_001;
 
   private static final Map<String, Class<?>> TYPES =

@@ -29,16 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells whom a job's submitter has named that all of it has ended: runs a command, or posts the job
- * to an address. Until that is done the history has the job as open, so that it is done after a
- * restart, and at least once. What fails time and again becomes a note of the job.
+ * Delivers the {@code --notify} notification of a finished job by running a command or posting the
+ * job to a webhook. The job's history entry stays open until then, which gives at-least-once
+ * delivery across restarts. If all attempts fail, the error is added to the job's note.
  */
 final class CompletionNotifier implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CompletionNotifier.class);
   private static final int SIGNALLED = 128;
   private static final String PATH = "/usr/local/bin:/usr/bin:/bin";
 
-  /** What the tools say of a task that did not end by itself. */
+  /** The exit status that the tools report for a task that did not exit on its own. */
   private static final int OWN_FAILURE = 125;
 
   private static final int WELL = 2;
@@ -50,10 +50,10 @@ final class CompletionNotifier implements AutoCloseable {
   private final ExecutorService threads;
 
   /**
-   * Tells nobody yet.
+   * Creates an idle notifier.
    *
-   * @param history as it is to be written to now
-   * @param users as whom commands are run
+   * @param history supplies the current writable history store
+   * @param users resolves the accounts under which commands run
    */
   CompletionNotifier(Supplier<HistoryStore> history, HomeSettings.Notices settings, Users users) {
     this.history = history;
@@ -64,12 +64,12 @@ final class CompletionNotifier implements AutoCloseable {
             settings.atOnce(), Thread.ofVirtual().name("notice-", 1).factory());
   }
 
-  /** Tells what an earlier life of this home did not come to. */
+  /** Sends the notifications that a previous session left undelivered. */
   void begin() {
     history.get().open().forEach(this::tell);
   }
 
-  /** Tells whoever is to be told of what the history has just got. */
+  /** Sends the notification for a new history entry in the background, if the job requested one. */
   void tell(HistoryStore.Entry entry) {
     JobView job = HistoryRow.viewOf(entry);
     if (job.notice() != null) {
@@ -82,7 +82,7 @@ final class CompletionNotifier implements AutoCloseable {
     try {
       String failure = attempt(entry, job.notice(), told);
       for (int attempt = 1; failure != null && attempt < settings.attempts(); attempt++) {
-        // sleeps because nobody says when whoever did not listen will
+        // sleeps because there is no signal that the recipient has recovered
         Thread.sleep(settings.pause().multipliedBy(attempt));
         failure = attempt(entry, job.notice(), told);
       }
@@ -100,12 +100,12 @@ final class CompletionNotifier implements AutoCloseable {
           .replace(entry, HistoryRow.entryOf(entry.process(), entry.endedAtMillis(), told))
           .join();
     } catch (StoreException | CompletionException notWritten) {
-      // Then it is told once more after the next start.
+      // The notification will be sent again after the next restart.
       LOG.warn("event=notice-not-noted job={} why=\"{}\"", job.id(), notWritten.getMessage());
     }
   }
 
-  /** Null when it was told, else why not. */
+  /** Makes one delivery attempt. Returns null on success, or else the error message. */
   private String attempt(HistoryStore.Entry entry, String notice, JobView job)
       throws InterruptedException {
     try {
@@ -115,7 +115,7 @@ final class CompletionNotifier implements AutoCloseable {
     }
   }
 
-  /** Whether it is posted to; all else is a command. */
+  /** True if the target is a webhook URL. Any other target is a shell command. */
   private static boolean isAddress(String notice) {
     return notice.startsWith("http://") || notice.startsWith("https://");
   }
@@ -165,13 +165,16 @@ final class CompletionNotifier implements AutoCloseable {
     }
   }
 
-  /** As the user whose job it was, in its directory if there is one here. */
+  /**
+   * Prepares the command to run as the job's user, in the job's working directory if that exists on
+   * this node.
+   */
   private ProcessBuilder commandOf(JobView job, List<String> command) throws IOException {
     Account account = users.account(job.user());
     if (account != null) {
       String directory = job.cwd() == null ? "" : job.cwd();
       ProcessBuilder builder = new ProcessBuilder(Keepers.as(account, directory, command));
-      // The daemon's own has what is nobody else's business.
+      // The daemon's environment may contain secrets.
       builder.environment().clear();
       builder.environment().putAll(WorkloadSpec.environmentOf(account, Map.of("PATH", PATH)));
       return builder;
@@ -183,7 +186,10 @@ final class CompletionNotifier implements AutoCloseable {
     return builder;
   }
 
-  /** What {@code mosq wait} exits with: of an array the highest status of its tasks. */
+  /**
+   * Returns the exit status of {@code mosq wait}. For an array, this is the highest status of its
+   * tasks.
+   */
   private int status(HistoryStore.Entry entry, JobView job) {
     if (job.tasks() == null || job.state().equals(State.DONE.word())) {
       return status(job);
@@ -215,7 +221,7 @@ final class CompletionNotifier implements AutoCloseable {
     return task.state().equals(State.DONE.word()) ? 0 : OWN_FAILURE;
   }
 
-  /** What is under way is broken off, and told after the next start. */
+  /** Interrupts deliveries in progress. They are retried after the next restart. */
   @Override
   public void close() {
     threads.shutdownNow();

@@ -12,15 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reports that wait for output which is on its way; each goes on without what is incomplete
- * when it has waited too long. Output of which nothing comes though its host reports again and
- * again is lost, as after a restore from a backup: what this home had already taken, its host has
- * forgotten. Nothing waits for that. Not for several threads.
+ * Defers host reports until the output that they refer to has arrived. After a timeout, a report is
+ * released with its incomplete tasks shown as still running.
+ *
+ * <p>If a host keeps reporting a task but sends none of the missing output, that output is
+ * considered lost and is no longer awaited. This happens after a restore from a backup, because
+ * hosts discard output that the home has acknowledged. Not thread-safe.
  */
 final class DeferredReports {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredReports.class);
 
-  /** So many reports in vain, some half a second each: a host repeats what it has far sooner. */
+  /**
+   * The number of timed-out reports, about half a second each, after which output counts as lost.
+   * Hosts retransmit much sooner.
+   */
   static final int IN_VAIN_MAX = 60;
 
   private record Waiting(Report report, long sinceMillis) {}
@@ -32,10 +37,10 @@ final class DeferredReports {
   private final Map<ProcessId, Integer> inVain = new HashMap<>();
 
   /**
-   * Nothing waits.
+   * Creates an instance with no deferred reports.
    *
-   * @param mostMillis how long a report waits
-   * @param admit takes what goes on
+   * @param mostMillis the maximum time for which a report is deferred
+   * @param admit receives the released reports
    */
   DeferredReports(
       OutputGate.Written written,
@@ -65,7 +70,10 @@ final class DeferredReports {
     waiting.put(node, new Waiting(report, before == null ? nowMillis : before.sinceMillis));
   }
 
-  /** What has become complete goes on whole; what has waited too long goes on without its ends. */
+  /**
+   * Releases the reports that are now complete. Timed-out reports are released with their
+   * incomplete tasks shown as running.
+   */
   void look(long nowMillis) {
     waiting
         .values()
@@ -88,12 +96,14 @@ final class DeferredReports {
     }
   }
 
-  /** Some of its output has come, whether it can be kept now or not. */
+  /**
+   * Resets the task's timeout count when output arrives, even if the output cannot be stored now.
+   */
   void comes(ProcessId id) {
     inVain.remove(id);
   }
 
-  /** Its end is journalled. */
+  /** Called after the task's exit has been journaled. */
   void ended(ProcessId id) {
     inVain.remove(id);
   }

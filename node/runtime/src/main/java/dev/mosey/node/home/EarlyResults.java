@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings results of programs that run to where their users want them, as soon as they are finished.
- * In the end all of them come once more, and what the program has deleted since goes: so nothing is
- * different then for having been there early.
+ * Delivers the completed result files of running tasks to the submitter's directory. When a task
+ * exits, all its results are delivered again and files that the task has since deleted are removed,
+ * so early delivery does not change the final outcome.
  */
 final class EarlyResults {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyResults.class);
 
-  /** Between two questions about one program. */
+  /** The interval between polls for one task. */
   private static final long PAUSE_MILLIS = 4_000;
 
   private static final int AT_ONCE = 4;
@@ -34,7 +34,7 @@ final class EarlyResults {
   private final HomeDependencies parts;
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
-  /** A thread for each as long as there is somebody to ask. */
+  /** Runs the polls. Threads exist only while there is work. */
   private final ExecutorService asking;
 
   EarlyResults(HomeDependencies parts) {
@@ -42,14 +42,14 @@ final class EarlyResults {
     this.asking = parts.users().threads("early-", AT_ONCE);
   }
 
-  /** It runs from now on, perhaps again. */
+  /** Starts tracking a new attempt, if the job requests result files. */
   void begins(OutputStart start) {
     if (start.spec().staging() != null && !start.spec().staging().out().isEmpty()) {
       tasks.compute(start.id(), (id, before) -> new Task(start, before));
     }
   }
 
-  /** Asks after those that were not asked after for a while. */
+  /** Polls the hosts of all tasks whose poll interval has elapsed. */
   void look() {
     long now = parts.bootClock().millis();
     for (Task task : tasks.values()) {
@@ -59,7 +59,7 @@ final class EarlyResults {
     }
   }
 
-  /** It has ended: from now on nothing of it comes early. Returns once that is so. */
+  /** Stops early delivery for a task that has exited. Waits for a delivery in progress. */
   void over(ProcessId id) {
     Task task = tasks.get(id);
     if (task != null) {
@@ -68,9 +68,9 @@ final class EarlyResults {
   }
 
   /**
-   * All results have come: deletes those that had come early and are not among them.
+   * Deletes files that were delivered early but are not among the final results.
    *
-   * @param all the image of all
+   * @param all the image of the final results, or null if they were not delivered
    */
   void settle(ProcessId id, Blob all) {
     Task task = tasks.get(id);
@@ -79,7 +79,7 @@ final class EarlyResults {
     }
   }
 
-  /** It is written down that it has ended. */
+  /** Called after the task's exit has been journaled. */
   void ended(ProcessId id) {
     tasks.remove(id);
   }
@@ -90,7 +90,7 @@ final class EarlyResults {
     }
   }
 
-  /** A program that runs. */
+  /** The polling state of one running task. */
   private final class Task {
     private final OutputStart start;
     private final Path directory;
@@ -99,7 +99,7 @@ final class EarlyResults {
     private Blob last;
     private volatile boolean isOver;
 
-    /** What has come of it early, also of attempts that were given up. */
+    /** The files delivered early, including those of abandoned attempts. */
     private final Set<String> names = new TreeSet<>();
 
     Task(OutputStart start, Task before) {
@@ -120,7 +120,8 @@ final class EarlyResults {
         isOver |=
             !parts
                 .users()
-                .hasDirectory(user(), directory); // then they wait here until somebody fetches them
+                // Without the directory, results stay on the home until fetched.
+                .hasDirectory(user(), directory);
         if (isOver) {
           return;
         }
@@ -132,7 +133,7 @@ final class EarlyResults {
           put(files);
         }
       } catch (IOException | RuntimeException e) {
-        // In the end they come anyway, and it is said when they can't.
+        // The final delivery retries these files and reports any error.
         LOG.debug("event=results-not-early process={} why=\"{}\"", start.id(), e.toString());
       } finally {
         dueMillis = parts.bootClock().millis() + PAUSE_MILLIS;

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does what the books decided, once it is on the disk: sends orders, brings images home, asks after
- * jobs of other homes. What comes of it is a command again.
+ * Runs the effects of a committed batch: sends orders, fetches images, delivers output and queries
+ * job dependencies. Results return to the home as commands.
  */
 final class EffectRunner {
   private static final Logger LOG = LoggerFactory.getLogger(EffectRunner.class);
@@ -48,7 +48,7 @@ final class EffectRunner {
   private final SlurmOutputFiles growing;
   private final EarlyResults early;
 
-  /** A thread for each as long as there is something to copy. */
+  /** Runs output deliveries. Threads exist only while there is work. */
   private final ExecutorService copying;
 
   private final TaskEntries lines;
@@ -94,15 +94,15 @@ final class EffectRunner {
               "event=hosts-left-out hosts={}",
               changed.excluded().isEmpty() ? "none" : changed.excluded());
       case HomeEffect.QueueChanged changed -> {
-        // The home tells its observers.
+        // The home actor notifies queue observers itself.
       }
     }
   }
 
   /**
-   * Asks again after what is not known yet.
+   * Queries the unresolved job dependencies again.
    *
-   * @param historyIsComplete whether everything that has ended is in the history
+   * @param historyIsComplete true if all finished tasks are in the history
    */
   void tick(boolean historyIsComplete) {
     for (JobId job : asked) {
@@ -130,7 +130,10 @@ final class EffectRunner {
         });
   }
 
-  /** A home that is away or unknown must not end this one: it is asked again. */
+  /**
+   * Queries another home. Errors become a failed future, so that an unreachable or unknown home
+   * causes a retry and not a crash.
+   */
   private CompletionStage<Optional<BooksCommand.DependencyEnded>> askAway(JobId job) {
     try {
       return parts.dependencies().find(job);
@@ -203,10 +206,10 @@ final class EffectRunner {
   }
 
   /**
-   * Reads it, and throws it away when it is damaged.
+   * Verifies a blob in the background and deletes it if it is corrupt.
    *
-   * @param event what is logged then
-   * @param lost what is said then of the damage
+   * @param event the log event for a corrupt blob
+   * @param lost turns the error message into the command that reports the loss
    */
   private CompletableFuture<Void> check(
       Blob blob, String event, Function<String, BooksCommand> lost) {
@@ -215,14 +218,17 @@ final class EffectRunner {
           String damage = damage(blob);
           if (damage != null) {
             LOG.warn("event={} why=\"{}\"", event, damage);
-            // What is written under this name again must not be taken for known.
+            // Otherwise a new upload with the same hash would be skipped as a duplicate.
             parts.blobs().delete(blob.sha256());
             learnt.accept(lost.apply(damage));
           }
         });
   }
 
-  /** Why it can't be read, or null; trouble that may pass is none. */
+  /**
+   * Returns why the blob is missing or corrupt, or null if it is intact or the error may be
+   * transient.
+   */
   private String damage(Blob blob) {
     if (!parts.blobs().has(blob.sha256())) {
       return "the file is missing from the data directory";
@@ -255,8 +261,8 @@ final class EffectRunner {
   }
 
   /**
-   * Each start of a job with lines gets its own. Where it is a whole command, its host is told of a
-   * job that is this task alone, in a message for itself.
+   * Adds the task's input line to each start order of a job with per-task entries. If the entry is
+   * a whole command, the order goes in a separate message with a spec for that task alone.
    */
   private List<Orders> withEntries(Orders orders) {
     if (orders.specs().values().stream()
@@ -283,7 +289,8 @@ final class EffectRunner {
           alone.add(with(orders, List.of(start), Map.of(start.id().job(), own)));
         }
       } catch (RuntimeException unreadable) {
-        // Better never than with the wrong line. What can be read later is ordered then.
+        // Never start a task with the wrong line. If the entries become readable, a later order
+        // starts the task.
         boolean gone = !parts.blobs().has(spec.entries().sha256());
         if (gone) {
           filled.add(

@@ -7,17 +7,20 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What its user should know of an end, beside how it was. */
+/**
+ * Builds the note that tells the user about missing result files, killed child processes and
+ * delivery problems of a finished task.
+ */
 final class ExitNotes {
   private ExitNotes() {}
 
-  /** In one line, or null. */
+  /** Returns the note as one line, or null if there is nothing to report. */
   static String of(BooksEvent.Ended ended) {
     Exit exit = ended.exit();
     boolean done = ended.outcome() == Outcome.DONE;
     String line =
         Stream.of(
-                // Where it has failed, this stands with its status.
+                // For a failed task, this reason is already shown with the exit status.
                 exit != null && done && exit.lacksFiles() ? exit.why() : null,
                 exit == null || exit.endedWithIt() == null
                     ? null

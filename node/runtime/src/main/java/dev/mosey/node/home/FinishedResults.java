@@ -6,24 +6,25 @@ import dev.mosey.protocol.job.Blob;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Asks the host of a program that runs which of its results are finished. */
+/** Queries the host of a running task for its completed result files. */
 @FunctionalInterface
 public interface FinishedResults {
   /**
-   * Some results.
+   * A set of completed result files.
    *
-   * @param host which node has their image
-   * @param files the image
+   * @param host the node that stores the image
+   * @param files the directory image with the files
    */
   record Found(NodeName host, Blob files) {}
 
   /**
-   * Asks.
+   * Returns the result files that were completed since the previous query.
    *
-   * @param user whose program it is
-   * @param after the image that was given last: what is in it, or was in one before, is left out;
-   *     null for all
-   * @return empty when there is nothing new, or no answer: asked again later
+   * @param user the owner of the task
+   * @param after the most recently received image, or null for all files; files in that image or an
+   *     earlier one are omitted
+   * @return empty if there are no new files or the host did not respond; the caller polls again
+   *     later
    */
   CompletionStage<Optional<Found>> find(ProcessId id, String user, Blob after);
 }

@@ -14,13 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the journal and writes what ended to the history, at its own pace and on its own thread.
- * Each put carries the sequence number of the last record it covers, so that a repeated record
- * changes nothing. What it has not reached yet is kept by the books and, with them, by their
- * snapshot; it is given again after a restart.
+ * Writes finished tasks from the journal to the history, on a dedicated thread. Each write carries
+ * the sequence number of the last record that it covers, so replays are idempotent. Unwritten rows
+ * stay in the home's state and snapshots, and are queued again after a restart.
  *
- * <p>Before a row is put, the task's output is copied to where its user wants it: after a crash it
- * is copied once more rather than not at all. After it is put, whoever is to be told is told.
+ * <p>A task's output is copied to the requested files before its row is written, so a crash may
+ * repeat the copy but never skips it. Notifications are sent after the row is written.
  */
 final class HistoryProjection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryProjection.class);
@@ -43,10 +42,11 @@ final class HistoryProjection implements AutoCloseable {
   private volatile boolean closing;
 
   /**
-   * A projection that writes nothing yet.
+   * Starts the writer thread.
    *
-   * @param parts of its home
-   * @param reached told after each write how far it has come; on the writing thread
+   * @param parts the dependencies of the home
+   * @param reached called on the writer thread after each write, with the last sequence number
+   *     covered
    */
   HistoryProjection(HomeDependencies parts, LongConsumer reached) {
     this.stores = parts.history();
@@ -60,7 +60,7 @@ final class HistoryProjection implements AutoCloseable {
     thread.start();
   }
 
-  /** Rows of a record, in the order of the journal. */
+  /** Queues the rows of a journal record. Must be called in journal order. */
   void add(long sequenceNumber, List<HistoryRow> rows) {
     queue.add(new Batch(sequenceNumber, rows));
   }
@@ -102,7 +102,7 @@ final class HistoryProjection implements AutoCloseable {
       if (closing) {
         return;
       }
-      // sleeps because a full disk has no condition that could be awaited
+      // sleeps because there is no signal that disk space has been freed
       Thread.sleep(patience);
       patience = Math.min(2 * patience, RETRY_MILLIS_MAX);
       store = stores.get();
@@ -111,7 +111,10 @@ final class HistoryProjection implements AutoCloseable {
     entries.stream().filter(HistoryStore.Entry::open).forEach(notices::tell);
   }
 
-  /** Whether it is durable; false when nothing was tried, because the disk or the queue is full. */
+  /**
+   * Returns true once the entries are durable, or false if the write was rejected because the disk
+   * or the write queue is full.
+   */
   private boolean put(List<HistoryStore.Entry> entries, long upTo, boolean isAwaited) {
     try {
       store.put(entries, upTo, isAwaited).join();
@@ -129,8 +132,8 @@ final class HistoryProjection implements AutoCloseable {
   }
 
   /**
-   * Writes what waits, unless the disk is full, and ends. What is not written is given again after
-   * the next start.
+   * Writes the queued rows, unless the disk is full, and stops. Unwritten rows are queued again
+   * after the next restart.
    */
   @Override
   public void close() {

@@ -12,17 +12,17 @@ import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 
 /**
- * What ended, on its way into the history. Elements of an array leave out what their job's own row
- * says once for all of them.
+ * A finished task or array that is waiting to be written to the history. Rows of array tasks omit
+ * the fields that the array's own row holds.
  *
- * @param id the process, or a whole array
- * @param endedAtMillis epoch milliseconds
- * @param view what is kept of it
- * @param stdoutFile where its standard output is copied to, or null
- * @param stderrFile the same for standard error
- * @param filesTo the directory to which the files go that it has left behind, or null
- * @param env the environment that it was submitted with, when its output is copied: it names the
- *     umask for new files; or null
+ * @param id the task, or a whole array
+ * @param endedAtMillis the finish time in epoch milliseconds
+ * @param view the data to store
+ * @param stdoutFile the file to which stdout is copied, or null
+ * @param stderrFile the file to which stderr is copied, or null
+ * @param filesTo the destination directory for result files, or null
+ * @param env the submission environment, which holds the umask for new files; null if no output is
+ *     copied
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record HistoryRow(
@@ -36,31 +36,35 @@ public record HistoryRow(
   private static final CBORFactory FORMAT = new CBORFactory();
   private static final ObjectMapper MAPPER = Json.mapper(FORMAT);
 
-  /** The same with what is left to be done for its user, and a note of what went wrong. */
+  /**
+   * Returns a copy with the given error note, undelivered result files and pending notification.
+   */
   HistoryRow left(String note, Blob files, String notice) {
     JobView left = view.left(note, files, notice);
     return new HistoryRow(id, endedAtMillis, left, stdoutFile, stderrFile, filesTo, env);
   }
 
-  /** Whether something of it is copied to where its user wants it. */
+  /** True if output or result files must be copied to a destination that the user chose. */
   boolean copies() {
     return stdoutFile != null || stderrFile != null || filesTo != null;
   }
 
   /**
-   * Whether it has more to say than its end once it is in the history: what became of the copies,
-   * and for a whole array what became of its tasks.
+   * True if clients wait for the history entry because it has more than the exit: the outcome of
+   * the copies, or the task counts of an array.
    */
   boolean isAwaited() {
     return copies() || view.tasks() != null;
   }
 
-  /** As the store keeps it. */
   HistoryStore.Entry toEntry() {
     return entryOf(id, endedAtMillis, view);
   }
 
-  /** As the store keeps a view; open while its files or whoever is to be told of it wait. */
+  /**
+   * Serializes a view for the store. The entry is open while result files or a notification are
+   * undelivered.
+   */
   static HistoryStore.Entry entryOf(ProcessId id, long endedAtMillis, JobView view) {
     try {
       boolean open = view.files() != null || view.notice() != null;
@@ -71,9 +75,9 @@ public record HistoryRow(
   }
 
   /**
-   * What the store has kept.
+   * Deserializes a stored entry.
    *
-   * @throws IllegalArgumentException if it is no row
+   * @throws IllegalArgumentException if the entry is malformed
    */
   static JobView viewOf(HistoryStore.Entry entry) {
     try {
@@ -84,9 +88,9 @@ public record HistoryRow(
   }
 
   /**
-   * Reads an entry field by field, for who needs few of them of very many entries.
+   * Returns a streaming parser, for callers that need a few fields from very many entries.
    *
-   * @throws IOException if it is no row
+   * @throws IOException if the entry is malformed
    */
   static JsonParser fieldsOf(HistoryStore.Entry entry) throws IOException {
     return FORMAT.createParser(entry.content());

@@ -19,9 +19,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Writes down what ends, in the moment before the books forget all but its exit. Called for every
- * event before it is applied, live and from the journal alike, so that both give the same rows;
- * only the processor time is known live alone.
+ * Builds the history rows of finishing tasks before the job records drop their details. It sees
+ * every event before the event is applied, both live and during journal replay, so both produce the
+ * same rows. The exception is CPU time, which is only known live.
  */
 final class HistoryRowWriter {
   private final Books books;
@@ -33,17 +33,17 @@ final class HistoryRowWriter {
     this.books = books;
   }
 
-  /** From now on hosts report how much processor time was used. */
+  /** Sets the source of the CPU times that hosts report. */
   void measureWith(BooksView view) {
     measured = view;
   }
 
-  /** Whether what ends from now on is written down. */
+  /** Enables or disables rows for subsequent events. */
   void write(boolean wanted) {
     writes = wanted;
   }
 
-  /** The rows since the last call, in order. */
+  /** Returns and clears the rows built since the last call, in order. */
   List<HistoryRow> take() {
     List<HistoryRow> taken = List.copyOf(rows);
     rows = new ArrayList<>();
@@ -62,7 +62,7 @@ final class HistoryRowWriter {
   private void write(Job job, BooksEvent.Ended ended) {
     JobViews views = new JobViews(books.home());
     boolean delivered = ended.delivery() != null;
-    // Of a job of Slurm that never ran there is no file.
+    // A Slurm job that never ran gets no output file.
     boolean written = delivered || job.spec().slurm() != null;
     boolean copied =
         !written && (job.spec().stdoutFile() != null || job.spec().stderrFile() != null);

@@ -23,19 +23,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Counts what has ended at a home. Reads of each row only what is counted, in the order of the
- * disk: of a hundred thousand rows as lists, all the time went into reading and writing what nobody
- * looked at.
+ * Aggregates the finished jobs of a home. It scans rows in storage order and parses only the fields
+ * that it needs, because full deserialization dominates the cost for large histories.
  */
 public final class HistoryTotals {
-  /** What can be summed by. */
+  /** The supported grouping keys. */
   public static final List<String> KEYS =
       List.of("user", "month", "day", "state", "home", "host", "name");
 
   private static final String NONE = "-";
   private static final int MONTH = 7;
 
-  /** What a sum has in JSON besides its keys, and a key besides its value. */
+  /** The approximate JSON size of one group, excluding its keys. */
   private static final int SUM_BYTES = 110;
 
   private static final int KEY_BYTES = 12;
@@ -45,14 +44,14 @@ public final class HistoryTotals {
   private final Bounds bounds;
 
   /**
-   * How far one part goes; it ends at the first job after either.
+   * The limits of one partial result, which ends at the first job boundary after either limit is
+   * reached.
    *
-   * @param rows that are looked at
-   * @param bytes of the sums in JSON, about
+   * @param rows the number of rows to scan
+   * @param bytes the approximate JSON size of the totals
    */
   public record Bounds(int rows, int bytes) {}
 
-  /** Of the history of that home. */
   public HistoryTotals(HistoryStore store, NodeName home, Bounds bounds) {
     this.store = store;
     this.home = home;
@@ -60,19 +59,19 @@ public final class HistoryTotals {
   }
 
   /**
-   * The sums of some rows; those of all parts together are the whole.
+   * The totals for a range of jobs. Adding up all partial results gives the complete totals.
    *
-   * @param sums each for other values
-   * @param next number of the last job counted: gives the following part; empty at the end
+   * @param sums one total per group
+   * @param next the number of the last job counted, as a cursor for the next call; empty at the end
    */
   public record Part(List<SumView> sums, Optional<Long> next) {}
 
   /**
-   * Counts a part of the jobs that the query wants, by their numbers; its limit is not regarded.
+   * Aggregates the next range of matching jobs, in job number order. The query's limit is ignored.
    *
-   * @param keys some of {@link #KEYS}
-   * @param unwritten what has ended and may not be in the store yet, as the books had it before
-   * @param afterJob where the part before ended; 0 at the beginning
+   * @param keys a subset of {@link #KEYS}
+   * @param unwritten finished tasks that may not be in the store yet, read before this call
+   * @param afterJob the cursor from the previous result, or 0 for the first call
    */
   public Part part(HomeQuery query, List<String> keys, List<HistoryRow> unwritten, long afterJob) {
     Counting counting = new Counting(query, keys);
@@ -106,7 +105,7 @@ public final class HistoryTotals {
     return new Part(counting.views(), more[0] ? Optional.of(last[0]) : Optional.empty());
   }
 
-  /** Of one row what is counted. */
+  /** The fields of a history row that aggregation needs. */
   private static final class Fields {
     private String user = NONE;
     private String state = NONE;
@@ -188,7 +187,7 @@ public final class HistoryTotals {
     }
   }
 
-  /** What came together so far. */
+  /** Accumulates the totals per group. */
   private final class Counting {
     private static final class Sum {
       private long jobs;
@@ -221,7 +220,7 @@ public final class HistoryTotals {
       return time == null ? absent : time.toEpochMilli();
     }
 
-    /** Of an element only its processor time counts, and where its array does. */
+    /** Adds a row. An array task contributes only its CPU time, to the group of its array. */
     void add(ProcessId id, long endedAtMillis, Fields row) {
       if (id.isElement()) {
         ofElements.merge(id.job(), row.cpuSeconds, Double::sum);
@@ -264,7 +263,7 @@ public final class HistoryTotals {
       };
     }
 
-    /** The day in UTC. */
+    /** Returns the UTC date, caching the most recent one. */
     private String date(long millis) {
       long number = Math.floorDiv(millis, 86_400_000L);
       if (number != day) {
@@ -274,7 +273,7 @@ public final class HistoryTotals {
       return date;
     }
 
-    /** Once, at the end. */
+    /** Returns the totals. Call only once, after all rows have been added. */
     List<SumView> views() {
       countedIn.forEach((job, sum) -> sum.cpuSeconds += ofElements.getOrDefault(job, 0.0));
       List<SumView> views = new ArrayList<>();

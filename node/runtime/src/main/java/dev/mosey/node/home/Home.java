@@ -22,59 +22,62 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** The books of the processes born here, and the queue: what others may tell it. */
+/**
+ * The message protocol of the home actor, which owns the job records and the queue of jobs
+ * submitted on this node.
+ */
 public final class Home {
   private Home() {}
 
-  /** Opens the books and keeps them until {@link Stop}. */
+  /** Creates the home actor, which keeps the job records open until it receives {@link Stop}. */
   public static Behavior<Command> create(HomeDependencies parts) {
     return HomeActor.create(parts);
   }
 
-  /** What a home understands. */
+  /** The messages that the home actor accepts. */
   public sealed interface Command {}
 
   /** A report or a chunk of output from a host. */
   public record Received(Envelope envelope) implements Command {}
 
   /**
-   * A user's wish; answered after its sync, or at once when it is refused. Never answered when the
-   * node ends before; whoever asks again must use the same key.
+   * A user request. The home replies after the commit, or immediately if it refuses the request.
+   * There is no reply if the node stops first; a retry must use the same idempotency key.
    */
   public record Ask(BooksCommand command, ActorRef<BooksReply> replyTo) implements Command {}
 
-  /** What another part of this node has found out or decided; nobody waits for an answer. */
+  /** A command from another component of this node. No reply is sent. */
   public record Learnt(BooksCommand command) implements Command {}
 
   /**
-   * Reads the books as they are on the disk, with all that was answered before; however long a
-   * write takes. The function must not keep them.
+   * Runs a query on the committed job records, which include all acknowledged requests. Writes do
+   * not block the query. The function must not retain the view.
    */
   public record Read<T>(Function<HomeView, T> question, ActorRef<T> replyTo) implements Command {}
 
   /**
-   * Completes {@code changed} when something of a process changes: its state, its host, its output,
-   * what the history has of it; or of its job, for {@link ProcessId#SINGLE}. Who completes it
-   * before waits no more. It is cancelled when the process is of another home.
+   * Completes {@code changed} when the state, host, output or history entry of a task changes.
+   * {@link ProcessId#SINGLE} watches the whole job. The caller can complete the future to stop
+   * watching. The future is cancelled if the task belongs to another home.
    */
   public record NextChange(ProcessId process, CompletableFuture<Void> changed) implements Command {}
 
   /**
-   * What users have used at all other homes, for the order of the queue; and what their jobs have
-   * and want there now, for the limits of users.
+   * Per-user data from all other homes: past usage for fair-share ordering, and current allocation
+   * and demand for user limits.
    */
   public record SharesChanged(Map<String, Double> shares, Map<String, UserLoad> loads)
       implements Command {}
 
   /**
-   * From now on {@code observer} is told of every change of the queue, the first time at once. It
-   * is called by the home's thread and must only pass it on.
+   * Subscribes {@code observer} to queue changes, starting with the current queue. The observer
+   * runs on the home's thread and must not block.
    */
   public record Observe(Consumer<Queue> observer) implements Command {}
 
   /**
-   * From now on {@code follower} is told what happens to the jobs of this home, in order, once it
-   * is on the disk. It is called by the home's thread and must only pass it on.
+   * Subscribes {@code follower} to the committed job events of this home, in order. The subscriber
+   * runs on the home's thread and must not block.
    */
   public record Follow(Consumer<List<EventView>> follower) implements Command {}
 
@@ -82,8 +85,8 @@ public final class Home {
   public record WatchPlacements(PlacementListener listener) implements Command {}
 
   /**
-   * Is told on the home's thread where tasks with exports run, before their hosts are. Its methods
-   * must not block.
+   * Receives the placements of tasks with exports before their hosts do. The methods run on the
+   * home's thread and must not block.
    */
   public interface PlacementListener {
     /** An attempt has been placed. The image is null if it starts from the beginning. */
@@ -96,40 +99,41 @@ public final class Home {
     void complete(Predicate<ProcessId> isLive);
   }
 
-  /** Answered as soon as the books are open. */
+  /** Requests the ID of the job records. The home replies once they are open. */
   public record WhenOpen(ActorRef<BooksId> replyTo) implements Command {}
 
   /** Requests the samples of the home's latency histograms, keyed by series. Answered at once. */
   public record GetLatencies(ActorRef<Map<String, Double>> replyTo) implements Command {}
 
-  /** How the books are, answered at once, whatever goes on. */
+  /** Requests the home's status. The home replies immediately in every phase. */
   public record Inspect(ActorRef<Condition> replyTo) implements Command {}
 
   /**
-   * How the books are.
+   * The status of the home.
    *
-   * @param open whether they take and answer requests
-   * @param closing whether the node shuts down
-   * @param pending requests that wait for the next write
-   * @param lag ended tasks that the history lacks
+   * @param open true if the home accepts requests
+   * @param closing true if the node is shutting down
+   * @param pending the number of requests waiting for the next batch
+   * @param lag the number of finished tasks that are not yet in the history
    */
   public record Condition(boolean open, boolean closing, int pending, int lag) {}
 
   /**
-   * Finishes what waits, writes a snapshot and ends; answered when everything is on the disk. What
-   * comes after it is refused.
+   * Commits the pending commands, writes a snapshot and stops the home. The reply is sent once
+   * everything is durable. Later requests are refused.
    */
   public record Stop(ActorRef<Done> replyTo) implements Command {}
 
   /**
-   * What waits.
+   * A summary of the queue for the scheduler.
    *
-   * @param heads the best of what may start now, in order, bounded
-   * @param waiting how many tasks wait in all
-   * @param silent hosts whose invitations stand no longer, see {@link
+   * @param heads the first jobs that are eligible to start, in queue order
+   * @param waiting the total number of pending tasks
+   * @param silent the hosts whose capacity offers are no longer valid; see {@link
    *     dev.mosey.policy.home.HomeEffect.QueueChanged}
-   * @param used what users have used here, bounded
-   * @param loads what the jobs of users have and want here, bounded; empty while nobody has a limit
+   * @param used the fair-share usage at this home, for a bounded number of users
+   * @param loads the allocation and demand at this home, for a bounded number of users; empty if no
+   *     user limits are set
    */
   public record Queue(
       List<QueueHead> heads,
@@ -145,36 +149,39 @@ public final class Home {
     }
   }
 
-  /** Whether the daemon has come into a cluster since its start: before that no host is heard. */
+  /**
+   * Reports whether the daemon has joined a cluster in this session. No host reports can arrive
+   * before that.
+   */
   public record Joined(boolean has) implements Command {}
 
-  /** Time to look after lapses. */
+  /** The periodic timer for lease expiry and other timeouts. */
   record Tick() implements Command {}
 
-  /** The entity has read the journal: from now on the home alone changes these books. */
+  /** The entity has replayed the journal. From now on only the home actor mutates the state. */
   record Recovered(PersistentHomeState state, long lastRecord) implements Command {}
 
-  /** What this batch has led to is on the disk. */
+  /** The events of this batch are durable. */
   record Written(long batch) implements Command {}
 
-  /** The entity has ended: its write failed, or it was asked to. */
+  /** The entity has stopped, on request or after a failed write. */
   record EntityEnded() implements Command {}
 
-  /** Who reads has nobody to ask, because of a fault in this program. */
+  /** The read replica has stopped because of a bug. */
   record ReplicaEnded() implements Command {}
 
-  /** After a wait: open the books again. */
+  /** The backoff has elapsed and the job records should be reopened. */
   record Reopen() implements Command {}
 
-  /** A snapshot is on the disk: what the books name no more may be swept away. */
+  /** A snapshot is durable, so unreferenced blobs and output can be deleted. */
   record Saved() implements Command {}
 
-  /** The last snapshot is on the disk. */
+  /** The final snapshot is durable. */
   record Closed() implements Command {}
 
-  /** More output of these is on the disk. */
+  /** New output of these tasks is durable. */
   record OutputSynced(Set<ProcessId> processes) implements Command {}
 
-  /** The history has everything up to this record. */
+  /** The history now covers all journal records up to this one. */
   record Projected(long sequenceNumber) implements Command {}
 }

@@ -34,36 +34,41 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Decides for the jobs born here. What arrives while a write is under way is collected and decided
- * as one batch, whose record {@link BooksEntity} writes: so a lone submit costs one sync, and a
- * thousand hardly more. Leases never wait for a write: hosts are answered at once with those that
- * are on the disk.
+ * Manages the jobs submitted on this node, using group commit: commands that arrive during a write
+ * form the next batch, which {@link BooksEntity} persists with a single sync. Lease renewals never
+ * wait for a write; the home replies to hosts immediately, based on the committed placements.
  *
  * <pre>
- *   opening --recovered, Opened is on the disk--> open --Stop--> closing --snapshot--> (ends)
+ *   opening --recovered, Opened is committed----> open --Stop--> closing --snapshot--> (stopped)
  *      ^                                           |
- *      +------- a write failed: wait, read --------+
+ *      +------- write failed: back off, replay ----+
  * </pre>
  *
- * What a failed write leaves unanswered goes into the first batch after the books were opened
- * again; a submit that was stored after all is found by its key.
+ * The commands of a failed write are retried in the first batch after reopening. If a submit was
+ * stored despite the failure, its idempotency key prevents a duplicate.
  */
 final class HomeActor {
   private enum Phase {
-    /** The journal is read, or the first record is written; nothing else is. */
+    /** The home is replaying the journal or writing the first record. Other commands wait. */
     OPENING,
-    /** Batches are written. */
+    /** The home processes batches. */
     OPEN,
-    /** What waits is written, and nothing more is taken. */
+    /** The home commits the pending commands and refuses new requests. */
     CLOSING
   }
 
-  /** Of so many parts of its time the home copies for readers what it has heard in one. */
+  /**
+   * After copying host state for the replica, the home waits this multiple of the copy time before
+   * it copies again.
+   */
   private static final int COPY_SHARE = 50;
 
   private static final long USE_TOLD_EVERY_MILLIS = 5_000;
 
-  /** On a busy machine a copy may take long only because its thread had no core. */
+  /**
+   * Caps the pause between copies, because a copy can be slow merely because the thread was
+   * descheduled.
+   */
   private static final long COPY_PAUSE_NANOS_MOST = 1_000_000_000;
 
   private final ActorContext<Home.Command> context;
@@ -259,7 +264,10 @@ final class HomeActor {
     return samples;
   }
 
-  /** What is known of the cluster, and outlasts an opening. */
+  /**
+   * Passes cluster state to the state machine. The actor holds this state because it must survive
+   * reopening the job records.
+   */
   private void tellMachine() {
     if (state != null && state.machine() != null) {
       state.machine().links().usersElsewhere(loadsElsewhere);
@@ -276,7 +284,8 @@ final class HomeActor {
         }
       }
       case Output output -> {
-        // Before the books are open nobody knows whose turn it is to write; the host repeats it.
+        // The current attempt is unknown until the job records are open. The host retransmits
+        // dropped output.
         if (opened) {
           withholding.comes(output.id());
           intake.take(envelope.from().node(), output);
@@ -287,7 +296,10 @@ final class HomeActor {
     }
   }
 
-  /** At once: the disk may take long, for the next record or for output that it waits for. */
+  /**
+   * Renews leases immediately, because the report itself may wait for a slow journal write or for
+   * output.
+   */
   private void renew(Report report) {
     if (opened && state != null) {
       state.machine().renew(report, parts.now()).forEach(effects::run);
@@ -335,7 +347,10 @@ final class HomeActor {
     return null;
   }
 
-  /** A submit without a key gets one, so that a repeated write finds it again. */
+  /**
+   * Gives a submit an idempotency key if it has none, so that a retried write does not duplicate
+   * the job.
+   */
   private BooksCommand keyed(BooksCommand command) {
     if (command instanceof BooksCommand.Submit submit && submit.key() == null) {
       serial++;
@@ -363,7 +378,7 @@ final class HomeActor {
     long now = parts.bootClock().millis();
     if (now - useToldMillis >= USE_TOLD_EVERY_MILLIS) {
       useToldMillis = now;
-      queueWanted = true; // what runs uses more and more, though nothing in the queue changes
+      queueWanted = true; // Running tasks accrue usage even when the queue is unchanged.
     }
     withholding.look(parts.bootClock().millis());
     effects.tick(projected >= given);
@@ -378,7 +393,8 @@ final class HomeActor {
       return false;
     }
     Job job = state.books().job(number);
-    // A batch that is not yet durable may have finished the job, and its lines are still to come.
+    // An uncommitted batch may have finished the job, in which case its log lines are still to
+    // come.
     return job == null || (job.isEnded() && (decided == null || !decided.changes(number)));
   }
 
@@ -429,7 +445,7 @@ final class HomeActor {
     }
   }
 
-  /** Decides the next batch, if there is one and the last is written. */
+  /** Starts the next batch if commands are pending and the previous batch is committed. */
   private void next() {
     if (!recovered || entity == null || inFlight != null || lag > settings.lagMax()) {
       return;
@@ -463,7 +479,7 @@ final class HomeActor {
     try {
       decided = UncommittedBatch.of(items, state, lastRecord + 1, parts.now());
     } catch (RuntimeException bug) {
-      // What it has applied so far is on no disk: these books are void.
+      // The in-memory state has partial changes that were never persisted, so it must be discarded.
       onPoisoned(bug);
       state = null;
       recovered = false;
@@ -479,7 +495,10 @@ final class HomeActor {
     }
   }
 
-  /** In this order: who writes output, who may know, who is to do something. */
+  /**
+   * Completes a committed batch. The order matters: first update output tracking, then readers and
+   * clients, then run the effects.
+   */
   private void onWritten(long batch) {
     if (inFlight == null || batch != batches) {
       return;
@@ -524,14 +543,17 @@ final class HomeActor {
     }
   }
 
-  /** Also after a fault of it: it gets the books with the next batch. */
+  /** Starts or restarts the read replica, which receives the job records with the next batch. */
   private void spawnReplica() {
     replica = context.spawnAnonymous(BooksReplica.create(parts));
     context.watchWith(replica, new Home.ReplicaEnded());
     replicaHasBooks = false;
   }
 
-  /** Before anybody is answered: who then reads must find it. */
+  /**
+   * Updates the replica. Must run before replies are sent, so that clients can read their own
+   * writes.
+   */
   private void publish(UncommittedBatch done) {
     replicaHasBooks &= opened;
     if (replicaHasBooks && done.isWritten()) {
@@ -550,7 +572,10 @@ final class HomeActor {
     publishHeard();
   }
 
-  /** As often as the copy takes little of the time. */
+  /**
+   * Sends host state to the replica, rate-limited so that copying takes a small share of the
+   * actor's time.
+   */
   private void publishHeard() {
     long begin = System.nanoTime();
     if (state != null && begin >= heardNanos) {
@@ -570,7 +595,7 @@ final class HomeActor {
   private void onOpened() {
     opened = true;
     if (reopened) {
-      // What the failed write left on the disk after all was told to nobody.
+      // The failed write may have been persisted without its events being published.
       Instant now = Instant.ofEpochMilli(parts.now().epochMillis());
       tell(List.of(EventView.reread(now, parts.name().value(), "the job records were reopened")));
     }
@@ -588,8 +613,8 @@ final class HomeActor {
   }
 
   /**
-   * One of the items makes the books fail: they are tried one by one, and the one that fails alone
-   * is answered with a refusal.
+   * Handles a batch that threw an exception. Its commands are retried one at a time, and a command
+   * that fails on its own is refused.
    */
   private void onPoisoned(RuntimeException bug) {
     context.getLog().error("event=batch-failed items={}", inFlight.size(), bug);
@@ -639,7 +664,10 @@ final class HomeActor {
     return Behaviors.stopped();
   }
 
-  /** Also when the actor system ends without having asked: the next one makes a home of its own. */
+  /**
+   * Releases resources. Also runs if the actor system terminates without a stop request, because
+   * the next actor system creates a new home.
+   */
   private Behavior<Home.Command> release() {
     if (!released) {
       released = true;

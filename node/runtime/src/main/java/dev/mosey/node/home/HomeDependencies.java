@@ -21,28 +21,30 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What a home is made of.
+ * The collaborators and settings of a home.
  *
- * @param post also says which node this is, in its present session
- * @param store where all of it is kept
- * @param journalPlugin id of the journal
- * @param snapshotPlugin id of the snapshot store
- * @param output what processes wrote
- * @param history opens the history; again after a failed write
- * @param space whether the disk has room for new work
- * @param fetcher brings images from other nodes
- * @param dependencies finds out what became of jobs that are not in the books
- * @param results finds out what programs that run have finished
- * @param keptByOthers blobs that somebody else on this node needs (its guests): not swept
- * @param settings bounds of the actor
- * @param limits bounds of the books
- * @param leaseRules how long leases are waited for
- * @param rules of "at most one": {@link SafetyRules#SAFE}
- * @param passing told of each effect before it is done
- * @param wallClock what people read
- * @param bootClock what leases are counted on
- * @param broken told with one line when nothing can be written any more: the node should end
- * @param users whose files are written
+ * @param post sends messages, and identifies this node and its session
+ * @param store the persistent storage of the home
+ * @param journalPlugin the Pekko plugin ID of the journal
+ * @param snapshotPlugin the Pekko plugin ID of the snapshot store
+ * @param output stores task output
+ * @param history opens the history store; called again after a failed write
+ * @param space reports whether there is disk space for new jobs
+ * @param fetcher fetches images from other nodes
+ * @param dependencies looks up the outcome of jobs at other homes
+ * @param results queries hosts for the completed result files of running tasks
+ * @param keptByOthers the blobs that guests on this node need, which must not be deleted
+ * @param settings the settings of the home actor
+ * @param limits the limits of the job records
+ * @param leaseRules the lease timing rules
+ * @param rules the rules that prevent a task from running twice at once; normally {@link
+ *     SafetyRules#SAFE}
+ * @param passing called before each effect runs
+ * @param wallClock the clock for user-visible times
+ * @param bootClock the clock for leases
+ * @param broken called with a one-line reason when the store becomes unwritable; the node should
+ *     then stop
+ * @param users accesses files as the owner of a job
  */
 public record HomeDependencies(
     Transport post,
@@ -65,17 +67,17 @@ public record HomeDependencies(
     BootClock bootClock,
     Consumer<String> broken,
     Users users) {
-  /** Whose books. */
+  /** Returns the name of this home. */
   public NodeName name() {
     return post.self().node();
   }
 
-  /** Images, jars, environments. */
+  /** Returns the store for images, jars and environments. */
   BlobStore blobs() {
     return store.blobs();
   }
 
-  /** Both clocks. */
+  /** Reads the wall clock and the boot clock. */
   ClockReading now() {
     return new ClockReading(wallClock.millis(), bootClock.millis());
   }

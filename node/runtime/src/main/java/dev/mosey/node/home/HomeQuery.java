@@ -6,17 +6,17 @@ import java.time.Instant;
 import java.util.Set;
 
 /**
- * Which jobs a list is to have.
+ * The filter, order and page of a job listing.
  *
- * @param states wanted; empty = any
- * @param user wanted, or null
- * @param elements a row for each task instead of one for each array
- * @param ended what has ended too, after what has not
- * @param newest newest first, instead of the queue's order
- * @param since only what ended then or later, or null
- * @param until only what ended before, or null
- * @param limit at most so many
- * @param after where the page before ended, or null
+ * @param states the states to include; empty for all
+ * @param user the user to filter by, or null
+ * @param elements true for one row per array task instead of one per array
+ * @param ended true to list finished jobs after the active ones
+ * @param newest true to sort newest first instead of in queue order
+ * @param since the earliest finish time (inclusive), or null
+ * @param until the latest finish time (exclusive), or null
+ * @param limit the maximum number of rows
+ * @param after the cursor from the previous page, or null
  */
 public record HomeQuery(
     Set<State> states,
@@ -32,15 +32,15 @@ public record HomeQuery(
     states = Set.copyOf(states);
   }
 
-  /** Everything that has not ended, in the queue's order. */
+  /** Returns a query for all unfinished jobs, in queue order. */
   public static HomeQuery live(int limit) {
     return new HomeQuery(Set.of(), null, false, false, false, null, null, limit, null);
   }
 
   /**
-   * Checks the place to begin.
+   * Validates the cursor.
    *
-   * @throws IllegalArgumentException when no list of what lives has ended there
+   * @throws IllegalArgumentException if it is not a cursor for a listing of unfinished jobs
    */
   public void checkPlace() {
     if (after != null) {
@@ -48,14 +48,17 @@ public record HomeQuery(
     }
   }
 
-  /** Whether state, user and end are as wanted. */
+  /** True if the job passes the state, user and latest finish time filters. */
   boolean wants(JobView view) {
     return (states.isEmpty() || isIn(view))
         && (user == null || user.equals(view.user()))
         && (until == null || view.ended() == null || view.ended().isBefore(until));
   }
 
-  /** An array that goes on is in every state in which some of its tasks are, ends excepted. */
+  /**
+   * True if the job is in a requested state. An array also matches each non-terminal state of any
+   * of its tasks.
+   */
   private boolean isIn(JobView view) {
     return states.contains(JobHistory.stateOf(view))
         || (view.tasks() != null

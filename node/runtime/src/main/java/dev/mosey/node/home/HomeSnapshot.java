@@ -4,31 +4,31 @@ import dev.mosey.policy.home.BooksSnapshot;
 import java.util.List;
 
 /**
- * What a snapshot holds: the books, and what the history has not taken yet. Records before a
- * snapshot are deleted, so without the second part the history would lose what ended last.
+ * A snapshot of the job records and of the rows not yet written to the history. The rows must be
+ * included because journal records older than the snapshot are deleted.
  *
  * @param books all live jobs
- * @param unprojected rows by record, oldest first
- * @param used what users have used; absent in what was written before it existed
+ * @param unprojected the unwritten history rows by journal record, oldest first
+ * @param used the fair-share usage per user; absent in snapshots from older versions
  */
 public record HomeSnapshot(
     BooksSnapshot books, List<Unprojected> unprojected, List<BooksSnapshot.UsedPart> used) {
-  /** Absent lists become empty ones. */
+  /** Replaces null lists with empty ones. */
   public HomeSnapshot {
     unprojected = unprojected == null ? List.of() : List.copyOf(unprojected);
     used = used == null ? List.of() : List.copyOf(used);
   }
 
-  /** Of books by which nobody has used anything. */
+  /** Creates a snapshot without fair-share usage. */
   public HomeSnapshot(BooksSnapshot books, List<Unprojected> unprojected) {
     this(books, unprojected, List.of());
   }
 
   /**
-   * The rows of one record.
+   * The history rows of one journal record.
    *
-   * @param sequenceNumber of the record
-   * @param rows in the order in which they ended
+   * @param sequenceNumber the sequence number of the record
+   * @param rows the rows in order of completion
    */
   public record Unprojected(long sequenceNumber, List<HistoryRow> rows) {
     public Unprojected {

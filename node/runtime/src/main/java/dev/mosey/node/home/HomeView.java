@@ -35,13 +35,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The books as one may read them: only what is on the disk. To be used within the function of a
- * {@link Home.Read} alone.
+ * A read-only view of the committed job records. It is valid only while the function of a {@link
+ * Home.Read} runs.
  */
 public final class HomeView {
   private static final double MILLIS = 1000.0;
 
-  /** Of so many users other homes hear what they have used. */
+  /** The maximum number of users whose usage is shared with other homes. */
   private static final int USERS_TOLD = 32;
 
   private final Books books;
@@ -67,7 +67,7 @@ public final class HomeView {
     this.views = new JobViews(books.home());
   }
 
-  /** What may start now, in order, bounded; and how many wait in all. */
+  /** Returns the first jobs that are eligible to start and the total number of pending tasks. */
   public Home.Queue queue(Set<NodeName> silent) {
     return new Home.Queue(
         view.heads(parts.settings().headsMax(), shares, now),
@@ -77,32 +77,34 @@ public final class HomeView {
         view.loads(USERS_TOLD));
   }
 
-  /** What each user has used by jobs of this home. */
+  /** Returns each user's fair-share usage at this home. */
   public List<ShareView> shares() {
     return view.shares(now);
   }
 
-  /** What is first in the queue; empty when nothing waits. */
+  /** Returns the first task in the queue, or empty if no task is pending. */
   public Optional<ProcessId> first() {
     return view.first(shares, now);
   }
 
-  /** Where this home places nothing, because everything fails there; with the reason. */
+  /**
+   * Returns the hosts that this home excludes because tasks keep failing there, with the reasons.
+   */
   public Map<NodeName, String> leftOut() {
     return view.leftOut();
   }
 
-  /** Tasks in the queue. */
+  /** Returns the number of pending tasks. */
   public long waiting() {
     return books.waitingTasks();
   }
 
-  /** Tasks that have not ended. */
+  /** Returns the number of unfinished tasks. */
   public long live() {
     return books.liveTasks();
   }
 
-  /** The job that was submitted last, which may have ended long ago. */
+  /** Returns the most recently submitted job, which may have finished long ago. */
   public Optional<JobId> newest() {
     long newest = books.newestJob();
     return newest == 0 ? Optional.empty() : Optional.of(new JobId(books.home(), newest));
@@ -116,15 +118,15 @@ public final class HomeView {
         .map(Report.Guest::checkpointFailure);
   }
 
-  /** What was submitted, of a job in the books. */
+  /** Returns the job's spec, or empty if the job is not in the job records. */
   public Optional<JobSpec> spec(long job) {
     return Optional.ofNullable(books.job(job)).map(Job::spec);
   }
 
   /**
-   * A job in the books, or one of its tasks. Of what has ended the history knows more.
+   * Looks up a job or task in the job records. For finished tasks, the history has more detail.
    *
-   * @param element array index, or {@link ProcessId#SINGLE} for the job as a whole
+   * @param element the array index, or {@link ProcessId#SINGLE} for the whole job
    */
   public Optional<JobView> find(long job, int element) {
     Job found = books.job(job);
@@ -140,12 +142,12 @@ public final class HomeView {
     return position < 0 ? Optional.empty() : Optional.of(task(found, position));
   }
 
-  /** The tasks of a job in the books by their states; empty when it is not there any more. */
+  /** Returns a job's tasks grouped by state, or empty if the job is not in the job records. */
   public Optional<Map<JobView.State, TaskRangeSet>> tasks(long job) {
     return Optional.ofNullable(books.job(job)).map(found -> view.tasks(found, now));
   }
 
-  /** The arrays in the books of which some tasks have ended, those that are over among them. */
+  /** Returns the arrays in the job records that have at least one finished task. */
   public List<JobView> partlyEnded() {
     return books.jobs().stream()
         .filter(job -> job.spec().array() != null && job.endedCount() > 0)
@@ -153,27 +155,25 @@ public final class HomeView {
         .toList();
   }
 
-  /** What has ended and is not in the history yet, newest first. */
+  /** Returns the rows that are not yet in the history, newest first. */
   public List<HistoryRow> unprojected() {
     List<HistoryRow> rows = new ArrayList<>();
     unprojected.values().forEach(rows::addAll);
     return rows.reversed();
   }
 
-  /**
-   * What is kept of a process, or of a whole array, that has ended and is not in the history yet.
-   */
+  /** Returns a finished task or array that is not yet in the history. */
   public Optional<JobView> unprojected(ProcessId id) {
     return unprojected.values().stream()
         .flatMap(List::stream)
         .filter(row -> row.id().equals(id))
         .map(HistoryRow::view)
-        .reduce((older, newer) -> newer); // it may have been retried
+        .reduce((older, newer) -> newer); // A retried task can have several rows.
   }
 
   /**
-   * Whether the history has all that became of a job: it has ended, or is not known here, and
-   * nothing of it is still to be written there.
+   * True if the job is finished or unknown, and none of its rows are waiting to be written to the
+   * history.
    */
   public boolean isOver(long job) {
     Job found = books.job(job);
@@ -183,7 +183,9 @@ public final class HomeView {
             .noneMatch(row -> row.id().jobId().number() == job);
   }
 
-  /** Whether more is to be said soon of what became of this job, or of one of its tasks. */
+  /**
+   * True if a pending history row will add copy results or array task counts for this job or task.
+   */
   public boolean copies(long job, int element) {
     return unprojected.values().stream()
         .flatMap(List::stream)
@@ -204,7 +206,7 @@ public final class HomeView {
     return why == null ? null : why.reason();
   }
 
-  /** Why a task waits; empty when it does not, or is not in the books. */
+  /** Returns why a task is pending, or empty if the task is not pending or is unknown. */
   public Optional<PendingReason> why(long job, int element) {
     Job found = books.job(job);
     int position = found == null ? -1 : positionOf(found, element);
@@ -213,7 +215,10 @@ public final class HomeView {
         : Optional.ofNullable(view.why(found, position, shares, now));
   }
 
-  /** For a whole array the first task that waits, else the first that is placed. */
+  /**
+   * Returns the task's position. For a whole array, uses the first pending task, or else the first
+   * placed task.
+   */
   private static int positionOf(Job job, int element) {
     if (element != ProcessId.SINGLE || job.spec().array() == null) {
       return job.positionOf(element);
@@ -229,16 +234,17 @@ public final class HomeView {
   }
 
   /**
-   * What becomes of a task when its host is never heard again.
+   * Describes what happens to a task if its host is lost.
    *
-   * @param atHome whether the host is this home itself: such a task has no lease
-   * @param restarts whether it runs again, and is not given up as lost
-   * @param resumes whether it goes on from a checkpoint then, and not from the beginning
-   * @param seconds when it runs again at the latest; 0 at home, where it waits for its node
+   * @param atHome true if the task runs on its home and so has no lease
+   * @param restarts true if the task is restarted instead of marked as lost
+   * @param resumes true if the restart uses a checkpoint
+   * @param seconds the maximum time until the restart; 0 on the home, where the task waits for the
+   *     node to return
    */
   public record Loss(boolean atHome, boolean restarts, boolean resumes, double seconds) {}
 
-  /** What the loss of its host would do to a task; empty when it has none. */
+  /** Returns the effect of losing the task's host, or empty if the task is not placed. */
   public Optional<Loss> loss(long job, int element) {
     Job found = books.job(job);
     int position = found == null ? -1 : positionOf(found, element);
@@ -254,7 +260,10 @@ public final class HomeView {
             view.recoveryMillis(found, position, now) / MILLIS));
   }
 
-  /** The greatest of these bounds over all tasks that run, seconds; 0 when nothing runs. */
+  /**
+   * Returns the longest time that any running task would need to restart after host loss, or 0 if
+   * none is running.
+   */
   public double recoverySecondsMax() {
     long longest = 0;
     for (Job job : books.jobs()) {
@@ -267,12 +276,12 @@ public final class HomeView {
     return longest / MILLIS;
   }
 
-  /** What all that runs uses, as its hosts last said. */
+  /** Returns the last reported resource usage of all running tasks. */
   public Map<ProcessId, Report.Guest> guests() {
     return view.guests();
   }
 
-  /** How many tasks are in which state, over all jobs in the books. */
+  /** Returns the number of tasks in each state, across all jobs in the job records. */
   public Map<State, Long> counts() {
     Map<State, Long> counts = new EnumMap<>(State.class);
     for (Job job : books.jobs()) {
@@ -282,7 +291,7 @@ public final class HomeView {
     return counts;
   }
 
-  /** Figures for {@code /metrics}, by name. */
+  /** Returns the values for {@code /metrics}, keyed by series. */
   public Map<String, Double> metrics() {
     Map<String, Double> metrics = new TreeMap<>();
     metrics.put("mosey_home_jobs", (double) books.liveJobs());
@@ -305,11 +314,11 @@ public final class HomeView {
   }
 
   /**
-   * A page of what has not ended; what waits in it is in the order of its turns. The bound of the
-   * query is cut to the bound of the home; the cost is a full look at each job listed and a short
-   * one at those between them.
+   * Returns a page of unfinished jobs, with its pending jobs in fair-share order. The query's limit
+   * is capped at the home's maximum page size. Jobs that do not match cost only a quick filter
+   * check.
    *
-   * @throws IllegalArgumentException when the place to begin is from nowhere
+   * @throws IllegalArgumentException if the cursor is invalid
    */
   public Page<JobView> list(HomeQuery query) {
     int limit = Math.min(query.limit(), parts.settings().pageMax());
@@ -354,7 +363,10 @@ public final class HomeView {
     return new Page<>(inTurn(items, queue, query), null, null, null);
   }
 
-  /** Of an array that partly runs it is said only to who asks for the queue. */
+  /**
+   * Returns the pending reason to list. A partly running array has one only if the query asks for
+   * pending jobs.
+   */
   private Reason reason(Job job, Map<Long, QueuePosition> queue, HomeQuery query) {
     boolean asked = job.placedCount() == 0 || query.states().contains(State.WAITING);
     return asked ? brief(job, positionOf(job, ProcessId.SINGLE), queue) : null;
@@ -369,8 +381,8 @@ public final class HomeView {
   }
 
   /**
-   * What is in the queue changes places among itself; all else keeps its own. An array that partly
-   * runs counts as in the queue where that was asked for.
+   * Sorts the queued jobs into queue order and leaves the other rows in place. A partly running
+   * array counts as queued if the query asks for pending jobs.
    */
   private static List<JobView> inTurn(
       List<JobView> items, Map<Long, QueuePosition> queue, HomeQuery query) {
@@ -399,7 +411,7 @@ public final class HomeView {
     return JobId.parse(item.job()).number();
   }
 
-  /** The same with its probable start, if it waits for room or for its time. */
+  /** Adds the estimated start time to a job that is waiting for capacity or for its begin time. */
   private JobView starting(JobView item, Job job, Map<Long, QueuePosition> queue) {
     QueuePosition place = queue.get(job.number());
     long begin = Math.max(job.spec().beginMillis(), place == null ? 0 : place.startMillis());
@@ -408,7 +420,10 @@ public final class HomeView {
         : item;
   }
 
-  /** The jobs from that place on, in order; first the one in whose middle the page before ended. */
+  /**
+   * Returns the matching jobs after the cursor, in order. If the previous page ended within an
+   * array, that array comes first.
+   */
   private Stream<Job> jobs(HomeQuery query, ListCursor after) {
     Stream<Job> jobs =
         query.newest()
@@ -416,7 +431,7 @@ public final class HomeView {
             : books.listed(after);
     Job begun = after != null && after.isWithinJob() ? books.job(after.job()) : null;
     if (begun != null && !begun.isEnded()) {
-      // It may stand elsewhere by now.
+      // The array's sort position may have changed since the previous page.
       jobs = Stream.concat(Stream.of(begun), jobs.filter(job -> job != begun));
     }
     return jobs.filter(job -> isWanted(job, query));

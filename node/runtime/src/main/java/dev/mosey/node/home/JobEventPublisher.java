@@ -16,11 +16,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Words for what the books journal, for those who watch. Called for every event of a turn before it
- * is applied, when the job that it ends is still known; told once it is on the disk.
+ * Converts journal events into events for subscribers. It sees each event of a batch before the
+ * event is applied, while the job's details are still available. The home publishes the results
+ * after the commit.
  */
 final class JobEventPublisher {
-  /** A job of many deviating runs is told by their number alone. */
+  /** An event with more task ranges than this reports only the task count. */
   private static final int RUNS_MAX = 20;
 
   private final Books books;
@@ -30,7 +31,7 @@ final class JobEventPublisher {
     this.books = books;
   }
 
-  /** What came since the last call, in order. */
+  /** Returns and clears the events collected since the last call, in order. */
   List<EventView> take() {
     List<EventView> taken = List.copyOf(news);
     news = new ArrayList<>();
@@ -58,7 +59,7 @@ final class JobEventPublisher {
       case BooksEvent.Retried e -> changed(e.job(), e.at(), "retried", "waiting", e.tasks());
       case BooksEvent.Ordered e -> changed(e.job(), 0, "ordered", null, null);
       case BooksEvent.MoveAborted e -> {
-        // The ledger of its host tells it.
+        // The host's move ledger reports aborted migrations.
       }
       case BooksEvent.Cleared e -> cleared(e);
       case BooksEvent.ImageLost e ->
@@ -103,7 +104,7 @@ final class JobEventPublisher {
     }
   }
 
-  /** Only whoever was held for it has to know. */
+  /** Publishes an event only if the task was held on suspicion of crashing its host. */
   private void cleared(BooksEvent.Cleared e) {
     Job job = books.job(e.job());
     if (job != null && job.heldBack().contains(e.task())) {
@@ -133,7 +134,7 @@ final class JobEventPublisher {
     }
   }
 
-  /** Null when the job is not in the books: then there is nothing to tell. */
+  /** Returns a builder for the event, or null if the job is not in the job records. */
   private Draft of(String event, long number, long at, List<Run> tasks) {
     Job job = books.job(number);
     if (job == null) {

@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** What has ended at this home. Safe for use by several threads; reads the disk. */
+/** Queries the finished jobs of this home. Thread-safe. The methods block on store reads. */
 public final class JobHistory {
-  /** A page looks at so many rows at most, however few of them are wanted. */
+  /** The maximum number of rows scanned for one page, however few of them match. */
   private static final int ROWS_LOOKED_AT_MAX = 50_000;
 
   private static final int ROWS_AT_ONCE = 500;
@@ -28,36 +28,35 @@ public final class JobHistory {
   private static final HistoryTotals.Bounds SUMS =
       new HistoryTotals.Bounds(ROWS_LOOKED_AT_MAX, 32 * 1024);
 
-  /** Begins the places among what is not written yet. */
+  /** The prefix of cursors that point into the rows not yet written to the store. */
   private static final String UNWRITTEN = "+";
 
   private final HistoryStore store;
   private final NodeName home;
 
-  /** The history of that home. */
   public JobHistory(HistoryStore store, NodeName home) {
     this.store = store;
     this.home = home;
   }
 
   /**
-   * Rows that ended, newest first.
+   * A page of finished jobs, newest first.
    *
-   * @param views what was wanted
-   * @param next gives the following page; empty at the end
+   * @param views the matching rows
+   * @param next the cursor for the next page; empty at the end
    */
   public record Part(List<JobView> views, Optional<String> next) {}
 
-  /** A job that has ended, or one of its tasks; complete. */
+  /** Returns a finished job or task. An array task is merged with the fields of its array. */
   public Optional<JobView> find(ProcessId id) {
     return find(id, Optional.empty(), job -> Optional.empty());
   }
 
   /**
-   * The same for what has just ended, and for an element whose job may not have ended.
+   * Looks up a task that may not be in the store yet, or whose array may still be running.
    *
-   * @param unwritten its row as the books had it before this call, if they did
-   * @param live the job as the books have it, if they do
+   * @param unwritten the task's unwritten row, if any, read before this call
+   * @param live looks up a job in the job records
    */
   public Optional<JobView> find(
       ProcessId id, Optional<JobView> unwritten, Function<JobId, Optional<JobView>> live) {
@@ -75,11 +74,11 @@ public final class JobHistory {
   }
 
   /**
-   * A page of what the query wants.
+   * Returns a page of the stored rows that match the query.
    *
-   * @param after where the page before ended, or null
-   * @param live arrays of which some have ended, as the books have them
-   * @throws IllegalArgumentException if {@code after} is from nowhere
+   * @param after the cursor from the previous page, or null
+   * @param live looks up partly finished arrays in the job records
+   * @throws IllegalArgumentException if {@code after} is invalid
    */
   public Part list(
       HomeQuery query, String after, int limit, Function<JobId, Optional<JobView>> live) {
@@ -108,10 +107,10 @@ public final class JobHistory {
   }
 
   /**
-   * The same, with what has ended and is not written yet before what is: who has been told of an
-   * end finds it in the list.
+   * Returns a page that lists unwritten rows before stored ones, so that a task appears as soon as
+   * its exit has been reported to clients.
    *
-   * @param unwritten as the books had it before this call, newest first
+   * @param unwritten the rows not yet in the store, newest first, read before this call
    */
   public Part list(
       HomeQuery query,
@@ -133,7 +132,8 @@ public final class JobHistory {
               ? Optional.empty()
               : view(row.id(), row.view(), query, jobs, live).filter(query::wants);
       if (view.isPresent() && found.size() == limit) {
-        // Newer rows move this one on, never back: nothing is left out, at most said twice.
+        // New rows only shift this row to a higher index, so the next page may repeat rows but
+        // skips none.
         return new Part(List.copyOf(found.values()), Optional.of(UNWRITTEN + at));
       }
       view.ifPresent(wanted -> found.put(wanted.id(), wanted));
@@ -156,8 +156,8 @@ public final class JobHistory {
   }
 
   /**
-   * Counts what the query wants instead of listing it: as {@link HistoryTotals#part}, as much at a
-   * time as fits into an answer between nodes.
+   * Aggregates matching jobs with {@link HistoryTotals#part}, limiting the result to what fits in
+   * one message between nodes.
    */
   public HistoryTotals.Part sums(
       HomeQuery query, List<String> keys, List<HistoryRow> unwritten, long afterJob) {
@@ -183,8 +183,8 @@ public final class JobHistory {
   }
 
   /**
-   * What became of a job of this home that is not in the books any more; with neither good nor bad
-   * when nothing is known of it.
+   * Returns the outcome of a job that has left the job records. Both task lists are empty if the
+   * job is unknown.
    */
   public DependencyEnded dependency(JobId job) {
     Optional<JobView> row = find(job.process(ProcessId.SINGLE));
@@ -198,7 +198,7 @@ public final class JobHistory {
     return new DependencyEnded(job, arrayOf(row.get()), good.runs(), bad.runs());
   }
 
-  /** The tasks of a whole job that has ended, by their states. */
+  /** Returns the tasks of a finished job, grouped by state. */
   public Map<State, TaskRangeSet> tasks(JobView job) {
     Map<State, TaskRangeSet> tasks = new EnumMap<>(State.class);
     ArraySpec array = arrayOf(job);

@@ -35,12 +35,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Jobs and tasks in the shape in which users see them. */
+/** Builds the API representation of jobs and tasks from the job records. */
 final class JobViews {
   private static final double MILLIS = 1000.0;
   private static final double MIB = 1 << 20;
 
-  /** What goes on counts more than what is over. */
+  /**
+   * The precedence of task states when deriving an array's state. Active states come before
+   * terminal ones.
+   */
   private static final List<State> BY_WEIGHT =
       List.of(
           State.RUNNING,
@@ -70,7 +73,7 @@ final class JobViews {
     };
   }
 
-  /** The state of an array from those of its tasks. */
+  /** Derives the state of an array from the states of its tasks. */
   static State stateOf(Map<State, ? extends Number> states) {
     for (State state : BY_WEIGHT) {
       if (states.containsKey(state)) {
@@ -80,7 +83,7 @@ final class JobViews {
     return State.WAITING;
   }
 
-  /** A whole job; {@code reason} may be null. */
+  /** Returns the view of a whole job; {@code reason} may be null. */
   JobView job(Job job, BooksView view, ClockReading now, Reason reason) {
     if (job.spec().array() == null) {
       return task(job, 0, view, now, reason);
@@ -103,7 +106,7 @@ final class JobViews {
         .view(home, counts);
   }
 
-  /** One task. */
+  /** Returns the view of one task. */
   JobView task(Job job, int position, BooksView view, ClockReading now, Reason reason) {
     TaskState element = job.element(position);
     RecordedExit ending = job.ending(position);
@@ -135,7 +138,7 @@ final class JobViews {
     } else if (started > 0) {
       draft.frozen = rests ? FrozenBy.OWNER.word() : draft.frozen;
       long quiet = OutputInactivity.millis(guest, element.hostSinceMillis(), now.epochMillis());
-      // What an attached program writes goes past this home.
+      // The output of an attached program bypasses the home.
       draft.quietSeconds = quiet == 0 || job.spec().attached() != null ? null : quiet / MILLIS;
       draft.cantMove = cantMove(job.spec());
       long recovery = view.recoveryMillisMost(job, position);
@@ -146,14 +149,14 @@ final class JobViews {
     return draft.view(home, null);
   }
 
-  /** Whether it stands still because its host's owner needs that machine. */
+  /** True if the task is suspended because the owner of its host is active. */
   private static boolean isForOwner(Report.Guest guest) {
     return guest != null
         && guest.state() instanceof Report.GuestState.Running running
         && running.by() == FrozenBy.OWNER;
   }
 
-  /** Why its job alone keeps it where it runs; null when it does not. */
+  /** Returns why the job's spec prevents migration, or null if it does not. */
   static String cantMove(JobSpec spec) {
     if (spec.attached() != null) {
       return JobView.ATTACHED;
@@ -164,7 +167,10 @@ final class JobViews {
     return spec.lock() ? "locked" : null;
   }
 
-  /** A task as its end is journalled; an element of an array without what its job's row says. */
+  /**
+   * Returns the view of a finishing task for the history. An array task omits the fields that its
+   * array's row holds.
+   */
   JobView ended(
       Job job, int position, TaskState element, BooksEvent.Ended ended, Report.Guest guest) {
     Draft draft = draft(job, job.spec(), position);
@@ -187,7 +193,7 @@ final class JobViews {
         .view(home, null);
   }
 
-  /** An array, all of whose tasks are over. */
+  /** Returns the view of an array whose tasks have all finished. */
   JobView endedArray(Job job, BooksEvent.Ended last, Map<String, Long> counts) {
     String id = home + "." + job.number();
     Map<State, Long> states = new TreeMap<>();
@@ -202,9 +208,9 @@ final class JobViews {
   }
 
   /**
-   * What is said of all tasks of an array that have not ended well; null when it is not the same.
+   * Returns the reason shared by all unsuccessful tasks of an array, or null if the reasons differ.
    *
-   * @param last an end that the books don't have yet, or null
+   * @param last an exit event that is not yet applied to the job records, or null
    */
   private static Reason whyAll(Job job, BooksEvent.Ended last) {
     Set<Reason> reasons = new HashSet<>();
@@ -219,7 +225,7 @@ final class JobViews {
     return reasons.size() == 1 ? reasons.iterator().next() : null;
   }
 
-  /** An element with what its job says for all of its elements. */
+  /** Combines the compact row of an array task with the shared fields of its array. */
   static JobView merge(JobView element, JobView job) {
     return new JobView(
         element.id(),
@@ -315,7 +321,7 @@ final class JobViews {
         null);
   }
 
-  /** A view under construction. */
+  /** Builds a {@link JobView}. */
   private static final class Draft {
     private final JobSpec spec;
     private boolean whole = true;

@@ -4,14 +4,14 @@ import dev.mosey.policy.home.Job;
 import dev.mosey.policy.home.ListSortKey;
 
 /**
- * A place in a list of jobs; as text it is what a page ends with and the next one begins after.
+ * A position in a job listing. Its string form is the pagination cursor.
  *
- * @param waits 0 for what runs, 1 for what waits
- * @param priority lower = sooner
- * @param share 0; older versions had the use by the job's user here
- * @param rank lower = sooner
- * @param job the job's number
- * @param position of a task, or -1
+ * @param waits 0 for running jobs, 1 for pending jobs
+ * @param priority lower values sort first
+ * @param share always 0; older versions stored the user's fair-share usage here
+ * @param rank lower values sort first
+ * @param job the job number
+ * @param position the task's position in the array, or -1
  */
 record ListCursor(int waits, int priority, double share, long rank, long job, int position)
     implements ListSortKey {
@@ -31,7 +31,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
     return new ListCursor(waits, priority, share, rank, job, newPosition);
   }
 
-  /** Whether a page ended in the middle of the job's tasks. */
+  /** True if the page ended within the tasks of an array. */
   boolean isWithinJob() {
     return position >= 0;
   }
@@ -47,9 +47,9 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
   }
 
   /**
-   * What {@link #toString} gave.
+   * Parses the output of {@link #toString}.
    *
-   * @throws IllegalArgumentException when it did not
+   * @throws IllegalArgumentException if the text is not a valid cursor
    */
   static ListCursor parse(String text) {
     String[] parts = text.split("_", -1);
@@ -64,7 +64,7 @@ record ListCursor(int waits, int priority, double share, long rank, long job, in
             Integer.parseInt(parts[5]));
       }
     } catch (NumberFormatException malformed) {
-      // Said below.
+      // Reported below.
     }
     throw new IllegalArgumentException("invalid list cursor '" + text + "'");
   }

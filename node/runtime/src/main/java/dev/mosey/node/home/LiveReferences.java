@@ -9,16 +9,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What must not be swept away.
+ * The stored data that is still referenced and must survive a storage sweep.
  *
- * @param blobs images, jars, environments and lines that jobs in the books name, and files and
- *     environments of what the history does not have yet
- * @param jobs numbers of the jobs in the books, and of those whose ends the history still lacks
- * @param begun tasks that have begun and not ended: what they wrote is gone on with
- * @param newestJob the highest number given out: what is younger is not known here
+ * @param blobs the hashes of the blobs that the job records and unwritten history rows refer to
+ * @param jobs the numbers of the jobs that are in the job records or have unwritten history rows
+ * @param begun the started but unfinished tasks, whose output may still be appended to
+ * @param newestJob the highest job number assigned so far; later jobs are not covered
  */
 record LiveReferences(Set<String> blobs, Set<Long> jobs, Set<ProcessId> begun, long newestJob) {
-  /** As the books say now. */
+  /** Collects the references of the current state. */
   static LiveReferences of(PersistentHomeState state) {
     Set<String> blobs = new HashSet<>();
     state.books().blobsNeeded().forEach(blob -> blobs.add(blob.sha256()));

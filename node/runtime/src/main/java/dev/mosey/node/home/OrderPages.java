@@ -12,10 +12,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Cuts orders into messages that stay below the bound of the wire. Each page is complete in itself:
- * it has the specifications that its starts need, and a number of its own, so that a lost page
- * costs its own orders only. Sizes are estimated from above, which is much cheaper than to
- * serialize everything twice.
+ * Splits orders into pages that fit the message size limit. Each page has its own sequence number
+ * and the job specs for its start orders, so losing a page affects no other page. Sizes are
+ * upper-bound estimates, which is much cheaper than serializing twice.
  */
 final class OrderPages {
   private static final int ORDER_BYTES = 160;
@@ -29,9 +28,9 @@ final class OrderPages {
   private OrderPages() {}
 
   /**
-   * The same orders in pages, each numbered by {@code numbers}, in order.
+   * Splits the orders into pages, numbered in order by {@code numbers}.
    *
-   * @param bytesMax estimated bytes of one page; real ones are smaller
+   * @param bytesMax the maximum estimated size of a page; actual sizes are smaller
    */
   static List<Orders> of(Orders orders, int bytesMax, LongSupplier numbers) {
     List<Orders> pages = new ArrayList<>();

@@ -36,40 +36,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the output of what ended to the files that its user named. The elements of an array write
- * to files of their own: {@code %t} in the name is the element's index, and a name without it gets
- * {@code .INDEX} at its end; {@code %j} is the job's id. As with a shell's {@code >}, a file that
- * is there keeps its mode, a new one has its submitter's umask, and links are followed. The files
- * that were left behind go to the directory that the job was submitted from, as if it had run
- * there.
+ * Copies the output of finished tasks to the requested files, and result files to the submit
+ * directory.
+ *
+ * <p>In a file name, {@code %j} is the job ID and {@code %t} is the array index. For an array task,
+ * a name without {@code %t} gets the suffix {@code .INDEX}. As with shell redirection, an existing
+ * file keeps its mode, a new file gets the submitter's umask, and symbolic links are followed.
  */
 final class OutputCopies {
   private static final Logger LOG = LoggerFactory.getLogger(OutputCopies.class);
   private static final int CHUNK_BYTES = 1 << 20;
   private static final Path NOTHING = Path.of("/dev/null");
 
-  /** As of /tmp: everybody may write, and nobody removes what is another's. */
+  /** The mode bits of a directory such as /tmp. */
   private static final int STICKY_FOR_ALL = 01002;
 
-  /** As many as Linux follows. */
+  /** The same limit as in Linux. */
   private static final int LINKS_MAX = 40;
 
   private final OutputStore output;
   private final BlobStore blobs;
   private final Users users;
 
-  /** Of arrays that have not ended whole, the first failure. */
+  /** The first task note of each array that has not finished yet. */
   private final Map<JobId, String> ofArrays = new HashMap<>();
 
   /**
-   * What a task leaves, and where to.
+   * The output and result files of a task, with their destinations.
    *
-   * @param user whose it is
-   * @param stdoutFile where its standard output is copied to, or null
-   * @param stderrFile the same for standard error
-   * @param filesTo the directory to which the files go that it has left behind
-   * @param files their image, or null
-   * @param env the environment that it was submitted with, which names the umask; or null
+   * @param user the owner of the task
+   * @param stdoutFile the destination of stdout, or null
+   * @param stderrFile the destination of stderr, or null
+   * @param filesTo the destination directory for result files
+   * @param files the image of the result files, or null
+   * @param env the submission environment, which holds the umask; may be null
    */
   record Wanted(
       ProcessId id,
@@ -81,10 +81,10 @@ final class OutputCopies {
       Blob env) {}
 
   /**
-   * What became of it.
+   * The outcome of a copy.
    *
-   * @param failure what could not be copied, and why; or null
-   * @param files whether the files that it has left behind are in their place
+   * @param failure the error message, or null on success
+   * @param files true if the result files were delivered
    */
   record Copied(String failure, boolean files) {
     Copied and(String other) {
@@ -99,10 +99,10 @@ final class OutputCopies {
   }
 
   /**
-   * Copies what the row asks for.
+   * Performs the copies that the row requests.
    *
-   * @return the row with a note of what could not be copied, and why; with the row of a whole array
-   *     the first of its elements' failures
+   * @return the row with any errors added to its note; an array's row gets the first note of its
+   *     tasks
    */
   HistoryRow copy(HistoryRow row) {
     if (row.view().tasks() != null) {
@@ -125,11 +125,11 @@ final class OutputCopies {
     if (note != null && row.id().isElement()) {
       ofArrays.putIfAbsent(row.id().jobId(), "task " + row.id() + ": " + note);
     }
-    // What was not put in its place is kept until it is asked for.
+    // Undelivered result files are kept for the user to fetch.
     return row.left(note, copied.files ? null : row.view().files(), row.view().notice());
   }
 
-  /** Copies what a task leaves; safe for use by several threads. */
+  /** Copies the output and result files of a task. Thread-safe. */
   Copied copy(Wanted wanted) {
     String streams = copyStreams(wanted);
     String files = wanted.files == null ? null : unpackFiles(wanted);
@@ -140,7 +140,7 @@ final class OutputCopies {
     return one == null ? other : other == null ? one : one + "; " + other;
   }
 
-  /** Of output that goes to no file only so much is kept; null when that was all. */
+  /** Returns a note if a stream without a destination file was truncated, or else null. */
   private String lost(HistoryRow row) {
     boolean stdout = isCut(row.id(), OutputStore.STDOUT) && row.stdoutFile() == null;
     boolean stderr = isCut(row.id(), OutputStore.STDERR) && row.stderrFile() == null;
@@ -154,7 +154,7 @@ final class OutputCopies {
     return output.state(id, stream).truncated();
   }
 
-  /** Null when all went well. */
+  /** Returns null on success, or else the error message. */
   private String unpackFiles(Wanted row) {
     Path directory = Path.of(row.filesTo());
     try (InputStream image = blobs.open(row.files().sha256())) {
@@ -180,7 +180,7 @@ final class OutputCopies {
     }
   }
 
-  /** The one that could not be put in its place, where it was one. */
+  /** Returns a message prefix that names the file that failed, if the exception identifies one. */
   private static String which(Path directory, Exception failure) {
     return failure instanceof FileSystemException one && one.getOtherFile() != null
         ? directory.relativize(Path.of(one.getOtherFile())) + ": "
@@ -238,15 +238,15 @@ final class OutputCopies {
   }
 
   /**
-   * Where something is written.
+   * The destination of a copy.
    *
-   * @param target the file
-   * @param part under which name first: a reader must never see half of it
-   * @param mode which mode it gets; null: as this daemon makes files
+   * @param target the final path
+   * @param part the temporary file, which is renamed so that readers never see partial content
+   * @param mode the file mode, or null for the daemon's default
    */
   private record Place(Path target, Path part, Integer mode) {}
 
-  /** Null for nothing. */
+  /** Returns null if the name resolves to /dev/null. */
   private Place place(String user, Path name, ProcessId id, Integer umask) throws IOException {
     Path target = file(user, name);
     return target.equals(NOTHING)
@@ -259,7 +259,7 @@ final class OutputCopies {
 
   private static OutputStream opened(Place place) throws IOException {
     Files.deleteIfExists(place.part);
-    // Until it has its mode, nobody else may open it.
+    // Keep the file private until its final mode is set.
     String first = place.mode == null ? "rw-rw-rw-" : "rw-------";
     Files.createFile(
         place.part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(first)));
@@ -282,18 +282,24 @@ final class OutputCopies {
     }
   }
 
-  /** What the name leads to: a file, or what can become one. */
+  /**
+   * Resolves the name to a regular file, a nonexistent path or /dev/null, and rejects anything
+   * else.
+   */
   private Path file(String user, Path name) throws IOException {
     Path target = followed(user, name);
     if (isThere(target) && !Files.isRegularFile(target) && !target.equals(NOTHING)) {
-      // A pipe without a reader would hold up everybody's history.
+      // A pipe without a reader would block history writes for all users.
       String what = Files.isDirectory(target) ? "is a directory" : "not a regular file";
       throw new FileSystemException(name.toString(), null, what);
     }
     return target;
   }
 
-  /** As far as its user can see: the kernel would answer for the daemon who asks "exists". */
+  /**
+   * Checks existence as the job's user. The usual access(2) check would use the daemon's
+   * credentials.
+   */
   private static boolean isThere(Path file) throws IOException {
     try {
       Files.readAttributes(file, BasicFileAttributes.class);
@@ -304,10 +310,10 @@ final class OutputCopies {
   }
 
   /**
-   * Opens a file that is written where it is, under the eyes of its readers; null for nothing. It
-   * is to be written by {@link Users#as}.
+   * Opens a file for writing in place, so that readers see it grow. Returns null for /dev/null.
+   * Writes must go through {@link Users#as}.
    *
-   * @param how beside that it is written, and made where it is not there
+   * @param how options in addition to CREATE and WRITE
    */
   FileChannel inPlace(String user, Path name, Blob env, OpenOption... how) throws IOException {
     Integer umask = umask(env);
@@ -329,7 +335,7 @@ final class OutputCopies {
         });
   }
 
-  /** What a link leads to, be it there or not. */
+  /** Follows symbolic links. The final target need not exist. */
   private Path followed(String user, Path name) throws IOException {
     Path file = name;
     for (int links = 0; Files.isSymbolicLink(file); links++) {
@@ -345,7 +351,7 @@ final class OutputCopies {
     return file;
   }
 
-  /** As the kernel decides for who opens it (protected_symlinks), which a rename goes around. */
+  /** Applies the kernel's protected_symlinks rule, which a rename would bypass. */
   private boolean isPlanted(String user, Path link) throws IOException {
     Path directory = link.toAbsolutePath().getParent();
     int mode = (int) Files.getAttribute(directory, "unix:mode");
@@ -360,7 +366,10 @@ final class OutputCopies {
         && !owner.equals(own);
   }
 
-  /** Of the file that is there, or as its submitter creates one; null: as this daemon does. */
+  /**
+   * Returns the mode of an existing file, or else the mode given by the umask. Null means the
+   * daemon's default.
+   */
   private static Integer modeOf(Path target, Integer umask) throws IOException {
     if (isThere(target)) {
       return (int) Files.getAttribute(target, "unix:mode") & 0777;
@@ -368,7 +377,7 @@ final class OutputCopies {
     return umask == null ? null : 0666 & ~umask;
   }
 
-  /** That of the submitter; null when it is not known. */
+  /** Returns the submitter's umask, or null if unknown. */
   private Integer umask(Blob env) throws IOException {
     if (env == null) {
       return null;

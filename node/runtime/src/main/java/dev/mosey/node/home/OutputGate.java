@@ -11,32 +11,36 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Keeps back what must not be journalled before the output that belongs to it is on the disk: an
- * end, a move, and a checkpoint, from which an incarnation could otherwise go on beyond the end of
- * what is kept. An end waits for the files that were left behind as well.
+ * Checks that an exit, migration or checkpoint is not journaled before its output is durable.
+ * Otherwise an attempt could resume at an offset beyond the stored output. An exit also waits for
+ * its result files.
  */
 final class OutputGate {
   private final Written written;
   private final Function<Image, ResultFiles.State> files;
 
-  /** How much of an incarnation's output is on the disk. */
+  /** Reports how much of an attempt's output is durable. */
   interface Written {
-    /** Whether so much of both streams is there, or will never be. */
+    /**
+     * True if both streams are durable up to the given offsets, or the rest will never be stored.
+     */
     boolean has(ProcessId id, int incarnation, OutputEnds ends);
   }
 
   /**
-   * The gate.
+   * Creates the gate.
    *
-   * @param written what is on the disk
-   * @param files how far those are that a process has left behind
+   * @param written reports the durable output
+   * @param files returns the transfer state of a task's result files
    */
   OutputGate(Written written, Function<Image, ResultFiles.State> files) {
     this.written = written;
     this.files = files;
   }
 
-  /** The report with those guests shown as still running whose files it can't wait for. */
+  /**
+   * Returns a copy of the report in which guests with overdue result files appear as still running.
+   */
   Report withoutLate(Report report) {
     return report.guests().stream().noneMatch(this::isLate)
         ? report
@@ -50,7 +54,7 @@ final class OutputGate {
         && files.apply(ended.files()) == ResultFiles.State.LATE;
   }
 
-  /** Whether all output that the report depends on is on the disk. */
+  /** True if all output that the report depends on is durable. */
   boolean passes(Report report) {
     for (Guest guest : report.guests()) {
       if (!passes(guest)) {
@@ -60,12 +64,14 @@ final class OutputGate {
     return true;
   }
 
-  /** Whose output is not complete. */
+  /** Returns the tasks whose output is incomplete. */
   List<ProcessId> incomplete(Report report) {
     return report.guests().stream().filter(guest -> !passes(guest)).map(Guest::id).toList();
   }
 
-  /** The report with those guests shown as still running whose output is not complete. */
+  /**
+   * Returns a copy of the report in which guests with incomplete output appear as still running.
+   */
   Report withoutIncomplete(Report report) {
     List<Guest> guests = new ArrayList<>(report.guests().size());
     for (Guest guest : report.guests()) {

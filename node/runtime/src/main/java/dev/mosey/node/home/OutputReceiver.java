@@ -24,13 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes in what processes wrote. One thread writes all chunks that wait, syncs once for them, and
- * only then tells the hosts that they may forget them. What is refused or lost on the way is sent
- * again by the host, so nothing here need be kept in memory.
+ * Receives task output from hosts. One thread writes all queued chunks, syncs once, and only then
+ * acknowledges them. Hosts retransmit unacknowledged chunks, so any chunk can be dropped safely.
  *
- * <p>A process's output belongs to one incarnation at a time: {@link #begins} says which, and where
- * it goes on. It must be called after the placing was journalled and before the host hears of it.
- * Safe for use by several threads.
+ * <p>Only one attempt of a task may write at a time. {@link #begins} sets that attempt and its
+ * offsets; call it after the placement is journaled and before the host is notified. Thread-safe.
  */
 final class OutputReceiver implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OutputReceiver.class);
@@ -57,12 +55,12 @@ final class OutputReceiver implements AutoCloseable {
     }
   }
 
-  /** Told which processes have more output on disk than before. */
+  /** Receives notifications from the writer thread. */
   interface Listener {
-    /** After a sync, on the writing thread. */
+    /** Called after a sync with the tasks whose durable output size has been updated. */
     void synced(Set<ProcessId> processes);
 
-    /** Nothing can be written any more; called once. */
+    /** Called once if the store becomes unwritable. */
     void broken(StoreException why);
   }
 
@@ -73,20 +71,25 @@ final class OutputReceiver implements AutoCloseable {
   private final BlockingQueue<Work> queue = new LinkedBlockingQueue<>();
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /** Which incarnation writes; changed by the home alone, before anybody hears of it. */
+  /**
+   * The attempt that may write, per task. Only the home actor updates it, before notifying the
+   * host.
+   */
   private final Map<ProcessId, Integer> incarnations = new ConcurrentHashMap<>();
 
   private volatile boolean knowsAll;
   private final Map<ProcessId, Durable> durable = new ConcurrentHashMap<>();
   private final Thread thread;
 
-  /** Of whose output this life has not seen anything yet, and somebody wants to know. */
+  /** The tasks for which a lookup of the stored output size is queued. */
   private final Set<ProcessId> asked = ConcurrentHashMap.newKeySet();
 
-  /** Cuts that a full disk has put off; on the writing thread only. */
+  /** Truncations that were postponed because the disk is full. Writer thread only. */
   private final Map<ProcessId, Work.Begin> owed = new HashMap<>();
 
-  /** What came last from beyond the end of a stream; on the writing thread only. */
+  /**
+   * The offset of the last chunk that started beyond the end of each stream. Writer thread only.
+   */
   private final Map<Stream, Long> beyond = new HashMap<>();
 
   private boolean warnedFull;
@@ -99,13 +102,16 @@ final class OutputReceiver implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("mosey-output").daemon().unstarted(this::run);
   }
 
-  /** Makes durable what an earlier life of this node may have left unsynced, and begins. */
+  /** Syncs output that a previous session may have left unsynced, then starts the writer thread. */
   void start() {
     store.sync();
     thread.start();
   }
 
-  /** A chunk from a host. Beyond the bound it is dropped: the host sends it again. */
+  /**
+   * Queues a chunk from a host. If the queue is full, the chunk is dropped and the host retransmits
+   * it.
+   */
   void take(NodeName from, Output output) {
     int bytes = output.bytes().length;
     if (pendingBytes.addAndGet(bytes) > pendingBytesMax) {
@@ -115,29 +121,30 @@ final class OutputReceiver implements AutoCloseable {
     queue.add(new Work.Chunk(from, output));
   }
 
-  /**
-   * From here on this incarnation writes, beginning at these offsets; what lies beyond is cut off.
-   */
+  /** Makes this attempt the task's writer, and truncates the streams to the given offsets. */
   void begins(ProcessId id, int incarnation, long stdout, long stderr) {
     incarnations.put(id, incarnation);
     queue.add(new Work.Begin(id, incarnation, stdout, stderr));
   }
 
-  /** {@link #begins} was called for all that may write: from the rest nothing is taken. */
+  /**
+   * Signals that {@link #begins} has been called for every task that may write. Output of other
+   * tasks is no longer awaited.
+   */
   void knowsAll() {
     knowsAll = true;
   }
 
-  /** Its end is journalled: it writes no more. */
+  /** Stops accepting output of a task whose exit has been journaled. */
   void ended(ProcessId id) {
     incarnations.remove(id);
     queue.add(new Work.End(id));
   }
 
   /**
-   * Whether so much of both streams is on the disk, or will never be: a stream is full, or nothing
-   * is taken from this incarnation any more. Never waits for the disk: what is not in memory is
-   * looked up by the writing thread, and the listener is told.
+   * True if both streams are durable up to the given offsets, or never will be because a stream is
+   * full or the attempt may no longer write. Never blocks: on a cache miss, the writer thread looks
+   * up the sizes and notifies the listener.
    */
   boolean has(ProcessId id, int incarnation, OutputEnds ends) {
     Integer writes = incarnations.get(id);
@@ -209,7 +216,7 @@ final class OutputReceiver implements AutoCloseable {
           looked.add(id);
         }
         case Work.Stop stop -> {
-          // Seen by the loop, after this group.
+          // The run loop exits after this group.
         }
       }
     }
@@ -243,13 +250,16 @@ final class OutputReceiver implements AutoCloseable {
     return new Durable(sizeOf(id, OutputStore.STDOUT), sizeOf(id, OutputStore.STDERR));
   }
 
-  /** More never comes into a stream that is full. */
+  /** Returns the stored size, or the maximum value for a full stream, which will never grow. */
   private long sizeOf(ProcessId id, int stream) {
     OutputStore.StreamState state = store.state(id, stream);
     return state.truncated() ? Long.MAX_VALUE : state.size();
   }
 
-  /** The answer after the sync; null when there is none, so that the host sends it again. */
+  /**
+   * Stores a chunk. Returns the acknowledgement to send after the sync, or null to make the host
+   * retransmit.
+   */
   private OutputTaken append(NodeName from, Output chunk) {
     Integer current = incarnations.get(chunk.id());
     if (current == null || chunk.incarnation() < current) {
@@ -292,8 +302,8 @@ final class OutputReceiver implements AutoCloseable {
   }
 
   /**
-   * Whether its host has nothing left that comes before it: of what is not taken a host repeats the
-   * first only.
+   * True if the same out-of-order chunk arrived twice in a row. Hosts retransmit only their oldest
+   * unacknowledged chunk, so the host has no earlier data.
    */
   private boolean isFirstLeft(NodeName from, Output chunk) {
     Stream stream = new Stream(from, chunk.id(), chunk.incarnation(), chunk.stream());
@@ -305,8 +315,8 @@ final class OutputReceiver implements AutoCloseable {
   }
 
   /**
-   * What an earlier disk of this home had taken is lost, as after a restore from a backup. In its
-   * place there are zeros, as in a file where nothing was written, so that the rest can follow.
+   * Fills the gap before the chunk with zeros, so that later output can be stored. A gap means that
+   * acknowledged output was lost, for example by a restore from a backup.
    */
   private void leaveAHole(Output chunk) {
     long size = store.state(chunk.id(), chunk.stream()).size();
@@ -346,7 +356,10 @@ final class OutputReceiver implements AutoCloseable {
     owed.remove(begin.id);
   }
 
-  /** Also where nothing is cut off: it shuts out what earlier incarnations may still send. */
+  /**
+   * Truncates a stream for a new attempt. This is needed even if no bytes are removed, because it
+   * fences off earlier attempts.
+   */
   private void cut(Work.Begin begin, int stream, long offset) {
     OutputStore.StreamState state = store.state(begin.id, stream);
     if (state.incarnation() == 0 || state.incarnation() >= begin.incarnation) {
@@ -357,7 +370,7 @@ final class OutputReceiver implements AutoCloseable {
         begin.id, (id, known) -> known.with(stream, Math.min(offset, state.size())));
   }
 
-  /** Writes what waits, and ends. */
+  /** Writes the queued chunks and stops the writer thread. */
   @Override
   public void close() {
     queue.add(new Work.Stop());

@@ -13,15 +13,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * From where an incarnation writes its output.
+ * A placed attempt, with the offsets at which its output starts.
  *
- * @param id the process
- * @param incarnation the one placed now
- * @param stdout where its standard output goes on
- * @param stderr the same for standard error
- * @param spec what it is
- * @param host where it runs
- * @param image from which it resumes, or null
+ * @param id the task
+ * @param incarnation the attempt number
+ * @param stdout the starting offset of stdout
+ * @param stderr the starting offset of stderr
+ * @param spec the job's spec
+ * @param host the node that runs the attempt
+ * @param image the image from which the attempt resumes, or null
  */
 record OutputStart(
     ProcessId id,
@@ -31,12 +31,14 @@ record OutputStart(
     JobSpec spec,
     String host,
     Image image) {
-  /** Whether all of it is kept, because it goes to a file. */
+  /** True if the output must be kept in full because it is copied to a file. */
   boolean whole() {
     return spec.stdoutFile() != null || spec.stderrFile() != null;
   }
 
-  /** Those whose placing these events say; they have been applied. */
+  /**
+   * Returns the attempts that these events placed or migrated. The events must already be applied.
+   */
   static List<OutputStart> of(Books books, List<BooksEvent> events) {
     List<OutputStart> beginnings = new ArrayList<>();
     for (BooksEvent event : events) {
@@ -51,8 +53,8 @@ record OutputStart(
   }
 
   /**
-   * All that may write: what a home has to know before it takes output in. What waits because its
-   * lease lapsed is among it: its last host may come back with what it wrote until then.
+   * Returns all attempts that may write output, which the home must know before it accepts any.
+   * This includes tasks requeued after lease expiry, whose last host may return with more output.
    */
   static List<OutputStart> all(Books books) {
     List<OutputStart> beginnings = new ArrayList<>();

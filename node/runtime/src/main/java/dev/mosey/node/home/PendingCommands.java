@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What waits for the next write. Bounded: of what repeats itself (reports, ticks, memberships) only
- * the newest is kept, and of what users ask only so many, and so many bytes.
+ * The commands that wait for the next batch. Of periodic commands (reports and ticks), only the
+ * newest is kept. User requests are limited by count and by size.
  */
 final class PendingCommands {
-  /** What is kept once only. */
+  /** The key of a periodic command, which replaces its predecessor. */
   sealed interface Slot {
     /** The report of a host. */
     record OfHost(NodeName node) implements Slot {}
 
-    /** The lapse of time. */
+    /** The timer tick. */
     record Time() implements Slot {}
   }
 
   static final long BYTES_MAX = 64L << 20;
 
-  /** What users ask goes into one record up to this, and one more. */
+  /** The size limit for the queued commands of one batch. The last command may exceed it. */
   static final long TAKEN_BYTES_MAX = 4L << 20;
 
   private final int max;
@@ -37,12 +37,12 @@ final class PendingCommands {
     this.max = max;
   }
 
-  /** Replaces what was there in this slot. */
+  /** Replaces any earlier command in this slot. */
   void put(Slot slot, BatchItem item) {
     newest.put(slot, item);
   }
 
-  /** Adds at the end; false when there are too many already. */
+  /** Appends a command, or returns false if the queue is full. */
   boolean offer(BatchItem item) {
     if (queue.size() >= max || bytes >= BYTES_MAX) {
       return false;
@@ -51,13 +51,13 @@ final class PendingCommands {
     return true;
   }
 
-  /** Adds at the end, whatever the bound: what the node itself asks for is bounded elsewhere. */
+  /** Appends a command regardless of the limits. Internal commands are bounded by their senders. */
   void add(BatchItem item) {
     bytes += item.bytes();
     queue.add(item);
   }
 
-  /** Puts what was taken before everything else, in its order. */
+  /** Returns commands to the front of the queue, preserving their order. */
   void putBack(List<BatchItem> items) {
     for (BatchItem item : items.reversed()) {
       bytes += item.bytes();
@@ -65,19 +65,18 @@ final class PendingCommands {
     }
   }
 
-  /** Whether nothing waits. */
   boolean isEmpty() {
     return newest.isEmpty() && queue.isEmpty();
   }
 
-  /** How many wait in the queue. */
+  /** Returns the number of queued commands, excluding periodic ones. */
   int size() {
     return queue.size();
   }
 
   /**
-   * Takes what is to go into the next record: first what frees hosts and places, then what users
-   * ask, at most {@code count} of each.
+   * Removes the next batch: first periodic commands, which free capacity, then queued commands.
+   * Takes at most {@code count} of each kind.
    */
   List<BatchItem> take(int count) {
     List<BatchItem> taken = new ArrayList<>();
@@ -93,7 +92,7 @@ final class PendingCommands {
     return taken;
   }
 
-  /** Takes the first of all; nothing when there is none. */
+  /** Removes a single command, or returns an empty list if none is pending. */
   List<BatchItem> takeOne() {
     return queue.isEmpty() ? take(1) : List.of(poll());
   }

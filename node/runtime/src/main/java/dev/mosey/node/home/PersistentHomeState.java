@@ -14,14 +14,13 @@ import java.util.TreeMap;
 import java.util.stream.DoubleStream;
 
 /**
- * The state of the persistent entity: the books in memory, and the rows that the history has not
- * taken yet.
+ * The state of the persistent entity: the in-memory job records, and the rows not yet written to
+ * the history.
  *
- * <p>Every event is applied exactly once. A turn applies its events in memory while it decides, so
- * that each command sees the ones before it; the record that it then persists is remembered, and
- * the event handler, which Pekko calls for it as well, passes it over. Records read from the
- * journal are applied by the event handler. If the write fails, this whole object is thrown away
- * and another one is filled from the journal: nothing of a turn that is not on the disk survives.
+ * <p>Every event is applied exactly once. A batch applies its events as it runs, so that each
+ * command sees the effects of earlier ones. Pekko later passes the batch's record to the event
+ * handler, which skips it and applies only replayed records. If a write fails, this object is
+ * discarded and rebuilt from the journal, so no uncommitted change survives.
  */
 final class PersistentHomeState {
   private final Books books;
@@ -46,15 +45,16 @@ final class PersistentHomeState {
   }
 
   /**
-   * Empty books.
+   * Creates an empty state.
    *
-   * @param historyAt the last record that the history has: rows up to it need not be written again
+   * @param historyAt the last journal record that the history covers; no rows are built up to this
+   *     record
    */
   static PersistentHomeState empty(NodeName home, BooksLimits limits, long historyAt) {
     return new PersistentHomeState(new Books(home, limits), historyAt);
   }
 
-  /** Those of a snapshot; {@code historyAt} as for empty ones. */
+  /** Restores the state from a snapshot. See {@link #empty} for {@code historyAt}. */
   static PersistentHomeState restore(HomeSnapshot snapshot, BooksLimits limits, long historyAt) {
     PersistentHomeState state =
         new PersistentHomeState(Books.restore(snapshot.books(), limits), historyAt);
@@ -73,7 +73,7 @@ final class PersistentHomeState {
     return new HomeSnapshot(books.snapshot(), rows, books.used());
   }
 
-  /** From here on the books change by turns. */
+  /** Ends recovery. From now on, batches change the job records. */
   void opened(HomeMachine round, InstantSource wallClock) {
     machine = round;
     queueWaits = new QueueWaitTracker(books, wallClock::millis);
@@ -81,7 +81,7 @@ final class PersistentHomeState {
     rowWriter.measureWith(round.view());
   }
 
-  /** What is read from the journal is no news. */
+  /** Observes an event before it is applied. Replayed events only produce history rows. */
   private void before(BooksEvent event) {
     rowWriter.before(event);
     if (machine != null) {
@@ -91,7 +91,7 @@ final class PersistentHomeState {
     }
   }
 
-  /** What the last turn has to tell, once it is on the disk. */
+  /** Returns and clears the events to publish after the current batch is committed. */
   List<EventView> news() {
     return newsWriter.take();
   }
@@ -116,14 +116,14 @@ final class PersistentHomeState {
     return books;
   }
 
-  /** What a turn has applied already, about to be persisted under this number. */
+  /** Registers a record whose events a batch has already applied, and returns its history rows. */
   List<HistoryRow> turned(BooksRecord record, long sequenceNumber) {
     turned = record;
     return written(record, sequenceNumber);
   }
 
-  /** The event handler: applies what was read from the journal. */
-  @SuppressWarnings("ReferenceEquality") // It is this very record that has been applied.
+  /** The Pekko event handler. Applies the records that are replayed from the journal. */
+  @SuppressWarnings("ReferenceEquality") // Identity marks the record that is already applied.
   PersistentHomeState onRecord(BooksRecord record, long sequenceNumber) {
     if (turned == record) {
       turned = null;
@@ -147,7 +147,7 @@ final class PersistentHomeState {
     return rows;
   }
 
-  /** The history has everything up to this record. */
+  /** Drops the rows up to this journal record, which are now in the history. */
   void projected(long sequenceNumber) {
     while (!unprojected.isEmpty() && unprojected.firstKey() <= sequenceNumber) {
       unprojectedRows -= unprojected.pollFirstEntry().getValue().size();
@@ -166,7 +166,7 @@ final class PersistentHomeState {
     return eventsSinceSnapshot;
   }
 
-  /** The record to write before the last snapshot. */
+  /** Marks the state as closing and returns the record that triggers the final snapshot. */
   BooksRecord close(long sequenceNumber) {
     closing = true;
     BooksRecord last = new BooksRecord(List.of());

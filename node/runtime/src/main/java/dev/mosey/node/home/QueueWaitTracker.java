@@ -16,7 +16,7 @@ import java.util.stream.DoubleStream;
  * Measures how long each task was runnable before it was placed on a host. Holds, dependencies,
  * begin times and retry delays do not count. The job records do not keep the time at which a task
  * was released or its dependency was met, so this class does, in memory. After a restart, waits are
- * therefore measured from the opening of the records.
+ * therefore measured from the time the job records were opened.
  */
 final class QueueWaitTracker {
   private final Books books;

@@ -5,15 +5,15 @@ import dev.mosey.protocol.id.JobId;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** Finds out what became of a job of another home. */
+/** Looks up the outcome of a job that belongs to another home. */
 @FunctionalInterface
 public interface RemoteDependencies {
   /**
-   * Asks the job's home.
+   * Queries the job's home.
    *
-   * @return empty while it has not ended or its home does not answer: asked again later. With
-   *     neither {@code ok} nor {@code bad} when its home does not know it (any more). Failures
-   *     count as no answer
+   * @return empty if the job has not finished or its home does not respond; the caller retries
+   *     later, as it does after a failure. Both {@code ok} and {@code bad} are empty if the home
+   *     does not know the job
    */
   CompletionStage<Optional<DependencyEnded>> find(JobId job);
 }

@@ -13,23 +13,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings home the files that processes leave behind, each as one image: no end is journalled before
- * its files are here. Safe for use by several threads.
+ * Fetches the result files of finished tasks from their hosts, as one image per task. An exit is
+ * not journaled until its files have arrived. Thread-safe.
  */
 final class ResultFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ResultFiles.class);
   private static final int REST_SECONDS = 5;
 
-  /** So often a host may say that it has them no more, before the end is recorded without them. */
+  /**
+   * After a host has reported the files missing this many times, the exit is recorded without them.
+   */
   private static final int REFUSED_MAX = 5;
 
-  /** How far they are. */
+  /** The transfer state of a task's result files. */
   enum State {
-    /** On this home's disk; or lost for good. */
+    /** The files are stored on this home, or are permanently lost. */
     HERE,
-    /** They may come in a moment. */
+    /** The transfer started recently, so the report can wait for it. */
     SOON,
-    /** It takes longer than a report can wait. */
+    /** The transfer is taking longer than a report may be deferred. */
     LATE
   }
 
@@ -40,16 +42,16 @@ final class ResultFiles {
   private final Map<Blob, Fetch> fetches = new ConcurrentHashMap<>();
 
   /**
-   * Brings nothing yet.
+   * Creates an instance with no transfers.
    *
-   * @param arrived told when something that was {@link State#SOON} or late is here
+   * @param arrived called whenever a transfer completes
    */
   ResultFiles(HomeDependencies parts, Runnable arrived) {
     this.parts = parts;
     this.arrived = arrived;
   }
 
-  /** How far these are; begins to bring them if they are not here. */
+  /** Returns the transfer state, and starts fetching the files if necessary. */
   State state(Image files) {
     Blob blob = files.blob();
     Fetch known = fetches.get(blob);
@@ -87,7 +89,10 @@ final class ResultFiles {
             });
   }
 
-  /** Tried again after a rest: with the next report that names them. */
+  /**
+   * Records a failed transfer. After a delay, the next report that names the files triggers a
+   * retry.
+   */
   private void failed(Image files, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean gone = cause instanceof StreamException refused && refused.lasting();

@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files to which jobs of Slurm write. People watch them, so they grow as the output comes. How
- * far they are is kept nowhere: after a restart, and once more in the end, they are written from
- * their beginning over the same bytes, which nobody sees who reads them. It is otherwise with a
- * file that is to keep what is in it: {@link AppendedFile}.
+ * Writes the output files of Slurm jobs as the output arrives, because users watch these files.
+ * Progress is not persisted: after a restart, and again when the task finishes, a file is
+ * overwritten from the start with the same bytes, which readers do not notice. Files in append mode
+ * use {@link AppendedFile} instead.
  */
 final class SlurmOutputFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SlurmOutputFiles.class);
@@ -35,7 +35,7 @@ final class SlurmOutputFiles {
   private static final int AT_ONCE = 4;
   private static final Pattern SIGN = Pattern.compile("%(\\d{0,2})([%AajJNnstux])");
 
-  /** What Slurm has for the index of what is no array. */
+  /** The array index that Slurm uses for a job that is not an array. */
   private static final String NO_INDEX = "4294967294";
 
   private final OutputStore output;
@@ -43,7 +43,7 @@ final class SlurmOutputFiles {
   private final Users users;
   private final Map<ProcessId, Task> tasks = new ConcurrentHashMap<>();
 
-  /** A thread for each as long as there is something to write. */
+  /** Runs the writes. Threads exist only while there is work. */
   private final ExecutorService writing;
 
   SlurmOutputFiles(OutputStore output, OutputCopies copies, Users users) {
@@ -53,7 +53,7 @@ final class SlurmOutputFiles {
     this.writing = users.threads("grow-", AT_ONCE);
   }
 
-  /** It writes from now on, perhaps again. */
+  /** Starts writing the files of a new attempt, if the job is a Slurm job. */
   void begins(OutputStart start) {
     if (start.spec().slurm() != null) {
       tasks.computeIfAbsent(start.id(), id -> new Task(id, start.spec(), start.host()));
@@ -61,7 +61,7 @@ final class SlurmOutputFiles {
     }
   }
 
-  /** There is more of their output. */
+  /** Schedules a write for tasks that have new output. */
   void synced(Set<ProcessId> processes) {
     if (tasks.isEmpty()) {
       return;
@@ -74,7 +74,7 @@ final class SlurmOutputFiles {
     }
   }
 
-  /** It is written down that nothing more comes. */
+  /** Called after the task's exit has been journaled. */
   void ended(ProcessId id) {
     Task task = tasks.remove(id);
     if (task != null && task.appends()) {
@@ -83,13 +83,14 @@ final class SlurmOutputFiles {
   }
 
   /**
-   * Brings all that it wrote into its files; returns what could not be written, and why, or null.
+   * Writes the task's complete output to its files. Returns null on success, or else the error
+   * message.
    */
   String finish(ProcessId id, JobSpec spec) {
     return tasks.computeIfAbsent(id, any -> new Task(id, spec, id.home().value())).finish();
   }
 
-  /** The name of a file, as sbatch understands its signs; null for none. */
+  /** Expands the placeholders in a file name as sbatch does. Returns null for a null pattern. */
   static String nameOf(String pattern, ProcessId id, JobSpec spec, String host) {
     if (pattern == null || pattern.contains("\\")) {
       return pattern == null ? null : pattern.replace("\\", "");
@@ -118,7 +119,7 @@ final class SlurmOutputFiles {
     };
   }
 
-  /** What a task writes, and to where. */
+  /** The output files of one task. */
   private final class Task {
     private final ProcessId id;
     private final JobSpec spec;
@@ -171,7 +172,7 @@ final class SlurmOutputFiles {
       return Boolean.TRUE.equals(spec.slurm().append());
     }
 
-    /** Null when all went well. */
+    /** Returns null on success, or else the error message. */
     private String write(Target target) {
       try {
         if (appends()) {
@@ -209,7 +210,10 @@ final class SlurmOutputFiles {
       return new AppendedFile(output, users, spec.user(), id, stream, path);
     }
 
-    /** Where its host could not join the two, standard error comes last. */
+    /**
+     * True if stderr must now be appended to the stdout file, in case the host could not merge the
+     * streams.
+     */
     private boolean isWhole(Target target) {
       return isOver && targets.size() == 1 && target.stream == OutputStore.STDOUT;
     }
@@ -250,7 +254,10 @@ final class SlurmOutputFiles {
       }
     }
 
-    /** Writes what follows in a stream behind so many bytes; returns where the file ends then. */
+    /**
+     * Copies a stream from offset {@code from} into the file, where the stream starts at {@code
+     * before}. Returns the end position in the file.
+     */
     private long pour(int stream, FileChannel file, long from, long before) throws IOException {
       long offset = from;
       OutputStore.Chunk chunk = output.read(id, stream, offset, CHUNK_BYTES);
@@ -272,14 +279,14 @@ final class SlurmOutputFiles {
     }
   }
 
-  /** A file, and how much of a stream is in it. */
+  /** An output file and the stream offset up to which it has been written. */
   private static final class Target {
     private final String file;
     private final int stream;
     private long at;
     private int incarnation;
 
-    /** Where it is to keep what is in it: each stream that goes there. */
+    /** In append mode, one appender for each stream that goes to this file. */
     private final List<AppendedFile> appended = new ArrayList<>();
 
     Target(String file, int stream) {

@@ -19,12 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a snapshot and from time to time, on a thread of its own: deletes the blobs that nobody
- * names and the output of what has left the history. A blob that was uploaded only lately may be
- * named by a submit that is still to come, so young ones are spared; less so where room runs short.
+ * Deletes unreferenced blobs and the output of tasks that have left the history. Sweeps run on a
+ * dedicated thread, after each snapshot and periodically. New blobs get a grace period, because an
+ * upcoming submit may refer to them; the period shrinks as the store fills.
  *
- * <p>When little room is left for output, that of what ended the longest ago goes: else new jobs
- * would lose theirs.
+ * <p>When the output store is nearly full, the output of the oldest finished tasks is deleted to
+ * make space for new jobs.
  */
 final class StorageSweeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StorageSweeper.class);
@@ -61,7 +61,10 @@ final class StorageSweeper implements AutoCloseable {
     return used > 0.5 ? spared / HALF_FULL_DIVISOR : spared;
   }
 
-  /** Whether it is time, though there was no snapshot: who mostly hosts writes few records. */
+  /**
+   * True if a periodic sweep is due. A node that mostly runs guests writes too few snapshots to
+   * rely on them.
+   */
   boolean isDue() {
     long pause = spareMillis() / SWEEPS_PER_LIFE;
     return pause > 0 && !busy.get() && parts.bootClock().millis() - sweptAtMillis >= pause;
@@ -72,7 +75,7 @@ final class StorageSweeper implements AutoCloseable {
     marks.addLast(new Mark(sweptAtMillis, parts.blobs().generation()));
   }
 
-  /** Sweeps in the background; {@code keep} is what the books name. */
+  /** Sweeps in the background, preserving everything in {@code keep}. */
   void sweep(LiveReferences keep) {
     long old = parts.bootClock().millis() - spareMillis();
     Mark upTo = null;
@@ -152,7 +155,10 @@ final class StorageSweeper implements AutoCloseable {
     return job.note() == null ? note : job.note() + "; " + note;
   }
 
-  /** What processes have left behind and nobody has fetched; after a while that is given up. */
+  /**
+   * Returns the blobs of result files that are waiting to be fetched, and expires those past their
+   * retention.
+   */
   private Set<String> filesThatWait() {
     HistoryStore history = parts.history().get();
     long oldest = parts.wallClock().millis() - parts.settings().filesKept().toMillis();

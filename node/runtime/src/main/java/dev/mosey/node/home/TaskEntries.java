@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What each task of a job has of its own: a blob with a JSON array, in which there is a line of
- * {@code --each-line} for each, or a command, which is an array of words again. Of the jobs placed
- * last some lines are kept in memory, from the one asked for on: tasks begin in their order.
+ * Reads the per-task entries of a job from a blob. The blob is a JSON array with one element per
+ * task: either a line of {@code --each-line} input or a command as an array of strings. Tasks start
+ * in order, so a window of upcoming entries is cached for recently placed jobs.
  */
 final class TaskEntries {
   private static final int JOBS_KEPT = 8;
@@ -27,10 +27,10 @@ final class TaskEntries {
   private static final int CHARACTERS_KEPT = 4 << 20;
 
   /**
-   * What one task has.
+   * The entry of one task.
    *
-   * @param line its line, or null
-   * @param command its command, or null
+   * @param line the input line, or null
+   * @param command the command, or null
    */
   record Entry(String line, List<String> command) {
     private int length() {
@@ -57,9 +57,9 @@ final class TaskEntries {
   }
 
   /**
-   * What this task has.
+   * Returns the entry of a task.
    *
-   * @throws RuntimeException when the lines can't be read or are too few
+   * @throws RuntimeException if the blob is unreadable or has too few entries
    */
   Entry of(JobSpec spec, ProcessId id) {
     int position = spec.array() == null ? 0 : spec.array().positionOf(id.task());
@@ -86,7 +86,8 @@ final class TaskEntries {
           characters += entry.length();
         }
       }
-      in.transferTo(OutputStream.nullOutputStream()); // only its end says whether it is sound
+      // The checksum is verified only at the end of the blob.
+      in.transferTo(OutputStream.nullOutputStream());
       return new Part(first, lines);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

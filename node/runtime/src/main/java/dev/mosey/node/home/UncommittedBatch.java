@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What one batch has led to: applied to the books in memory, and told to nobody before its record
- * is on the disk.
+ * The result of a batch that is applied in memory but not yet durable. Nothing in it may be
+ * published before the commit.
  *
- * @param items of the batch
- * @param record to be written; null when nothing has changed
- * @param sequenceNumber of the record; 0 when there is none
- * @param rows for the history
- * @param news for those who watch
+ * @param items the commands of the batch
+ * @param record the journal record, or null if nothing changed
+ * @param sequenceNumber the sequence number of the record, or 0 if there is none
+ * @param rows the rows for the history
+ * @param news the events for subscribers
  */
 record UncommittedBatch(
     List<BatchItem> items,
@@ -25,7 +25,7 @@ record UncommittedBatch(
     long sequenceNumber,
     List<HistoryRow> rows,
     List<EventView> news) {
-  /** Decides the commands of a batch; {@code next} is the number of the next record. */
+  /** Applies the commands to the state. The journal record, if any, is numbered {@code next}. */
   static UncommittedBatch of(
       List<BatchItem> items, PersistentHomeState state, long next, ClockReading now) {
     BatchResult turn = state.machine().turn(items.stream().map(BatchItem::command).toList(), now);
@@ -37,12 +37,12 @@ record UncommittedBatch(
     return new UncommittedBatch(items, turn, record, next, rows, state.news());
   }
 
-  /** Whether there is nothing to write. */
+  /** True if the batch produced no events and needs no write. */
   boolean isWritten() {
     return record == null;
   }
 
-  /** Whether the batch has an event of this job. */
+  /** True if the batch has an event for this job. */
   boolean changes(long job) {
     return turn.events().stream().anyMatch(event -> event.job() == job);
   }
@@ -54,7 +54,6 @@ record UncommittedBatch(
         .findFirst();
   }
 
-  /** Tells who has asked what came of it. */
   void answer() {
     for (int i = 0; i < items.size(); i++) {
       BooksReply reply = turn.replies().get(i);

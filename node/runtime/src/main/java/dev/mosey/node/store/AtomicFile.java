@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * A small file that is replaced as a whole: after a crash it has the old content or the new one.
- * The steps: write beside it, sync, rename over it, sync the directory. One header line carries
- * length and CRC32C, so that a damaged file is noticed and named.
+ * A small file that is replaced atomically, so that it has either the old or the new content after
+ * a crash. A write creates a temporary file, syncs it, renames it and syncs the directory. A header
+ * line with the length and CRC32C detects corruption.
  */
 public final class AtomicFile {
   private static final Pattern HEADER =
@@ -23,7 +23,7 @@ public final class AtomicFile {
   private final Disk disk;
   private final Path path;
 
-  /** The file at that path, there or not yet; its directory must be. */
+  /** Creates a handle for the path. The file need not exist, but its directory must. */
   public AtomicFile(Path path) {
     this(Disk.real(), path);
   }
@@ -33,7 +33,6 @@ public final class AtomicFile {
     this.path = path;
   }
 
-  /** Where it is. */
   public Path path() {
     return path;
   }
@@ -68,9 +67,9 @@ public final class AtomicFile {
   }
 
   /**
-   * The content, or empty if there is no such file.
+   * Returns the content, or empty if the file does not exist.
    *
-   * @throws StoreException CORRUPT if it is not what was written
+   * @throws StoreException CORRUPT if the header or checksum is invalid
    */
   public Optional<byte[]> read() {
     byte[] whole;
@@ -99,7 +98,7 @@ public final class AtomicFile {
     return Optional.of(content);
   }
 
-  /** The content as UTF-8 text, or empty if there is no such file. */
+  /** Returns the content as UTF-8 text, or empty if the file does not exist. */
   public Optional<String> readText() {
     return read().map(content -> new String(content, StandardCharsets.UTF_8));
   }

@@ -19,21 +19,20 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * A consistent copy of a node's stores, and the way back.
+ * Creates and restores consistent backups of a node's stores.
  *
- * <p>A backup is taken from a running node. The books are copied first: everything that they name
- * was synced before they named it, so the blobs and the output copied afterwards have it. Blobs and
- * segments are not deleted meanwhile.
+ * <p>A backup is taken while the node runs. The job records are copied first. Blobs and output are
+ * synced before a record refers to them, so the later copies contain everything referenced.
+ * Deletion of blobs and segments is suspended during the backup.
  *
- * <p>A restore replaces the stores of a directory in these steps; a crash between them is finished
- * by the next open:
+ * <p>A restore has these steps. After a crash, the next open completes a committed restore.
  *
  * <ol>
- *   <li>The backup is checked and copied to {@code incoming/}. Nothing else has changed.
- *   <li>The file {@code restore} is written: from here on the restore takes place.
- *   <li>The old stores are renamed to {@code replaced-TIME/}: kept, the operator may delete them.
- *   <li>The stores in {@code incoming/} are renamed into their places.
- *   <li>The identity says that it was restored; {@code restore} is deleted.
+ *   <li>Verify the backup and copy it to {@code incoming/}. Nothing else changes.
+ *   <li>Write the file {@code restore}, which commits the restore.
+ *   <li>Move the old stores to {@code replaced-TIME/}, which the operator may delete.
+ *   <li>Move the stores from {@code incoming/} into place.
+ *   <li>Mark the identity as restored and delete {@code restore}.
  * </ol>
  */
 public final class Backup {
@@ -57,10 +56,10 @@ public final class Backup {
           "specify a directory that does not exist yet");
     }
     try {
-      // Refused before anything is written if the books are not on this disk.
+      // Fails before anything is written if the job records are not on the local disk.
       store.outputFiles();
       Files.createDirectories(temporary);
-      // Outputs and environments are nobody else's business.
+      // Job output and environments may contain secrets.
       Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rwx------"));
       store.blobFiles().withoutDeletion(() -> copyStores(store, temporary));
       new AtomicFile(temporary.resolve("identity"))
@@ -85,7 +84,7 @@ public final class Backup {
             });
   }
 
-  /** File name, size and CRC32C of every file, one per line. */
+  /** Lists the name, size and CRC32C of every file, one per line. */
   private static String manifest(Path root) throws IOException {
     TreeMap<String, String> lines = new TreeMap<>();
     try (Stream<Path> files = Files.walk(root)) {
@@ -131,8 +130,8 @@ public final class Backup {
   }
 
   /**
-   * Brings the stores of a backup into a data directory, before {@link DataDirectory#open}. What
-   * was there is kept beside as {@code replaced-TIME}. The identity then says {@link
+   * Restores a backup into a data directory. Call before {@link DataDirectory#open}. The previous
+   * stores are kept in {@code replaced-TIME}, and the identity is marked as {@link
    * DataDirectoryIdentity#restored}.
    *
    * @param now becomes part of the new epoch and session
@@ -159,7 +158,7 @@ public final class Backup {
     }
   }
 
-  /** Compares every file with the manifest; the identity comes back. */
+  /** Verifies every file against the manifest and returns the backup's identity. */
   private static DataDirectoryIdentity check(Path backup) throws IOException {
     String manifest =
         new AtomicFile(backup.resolve(MANIFEST))
@@ -186,7 +185,7 @@ public final class Backup {
     return DataDirectoryIdentity.parse(identity.readText().orElse(""), identity.path().toString());
   }
 
-  /** Steps 3 to 5, as far as they are still to be done. */
+  /** Performs the remaining steps 3 to 5 of a committed restore, if there is one. */
   static void finishRestore(Path dataDirectory) {
     AtomicFile pending = new AtomicFile(dataDirectory.resolve(PENDING));
     Optional<String> identity = pending.readText();
@@ -201,7 +200,7 @@ public final class Backup {
       Files.createDirectories(replaced);
       for (String store : STORES) {
         Path place = dataDirectory.resolve(store);
-        // Already in its place if it is no longer among what comes in.
+        // A store that is no longer in incoming/ has already been moved into place.
         if (!Files.exists(incoming.resolve(store))) {
           continue;
         }

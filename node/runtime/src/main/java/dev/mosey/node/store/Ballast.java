@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * A file that only occupies space. On a full disk it is given back, so that the ends of what runs
- * can still be written. Filled with random bytes: a compressing or sparse file system would
- * otherwise give nothing back.
+ * A file that reserves disk space. It is deleted when the disk fills up, so that the exits of
+ * running tasks can still be recorded. The content is random, because zeros would take no space on
+ * a compressing or sparse file system.
  */
 final class Ballast {
   private static final int CHUNK_BYTES = 1 << 20;
@@ -38,7 +38,7 @@ final class Ballast {
     return held;
   }
 
-  /** Occupies the space again; a disk that is full after all is left without ballast. */
+  /** Creates the file if it is missing. Gives up without an error if the disk is full. */
   synchronized void take() {
     if (held || bytes == 0) {
       return;

@@ -17,23 +17,24 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Bytes by their SHA-256: images, jars, scripts, input files. A name that was returned is on the
- * disk. What nobody names any more is swept.
+ * A content-addressed store for images, jars, scripts and input files, keyed by SHA-256. A blob is
+ * durable when the call that stores it returns. Unreferenced blobs are removed by {@link #sweep}.
  */
 public interface BlobStore extends AutoCloseable {
-  /** No smaller image builds on an older one. */
+  /** Images smaller than this are never incremental. */
   long BUILDS_BYTES_MIN = 64 << 10;
 
   /**
-   * Stores all bytes of the stream; durable on return. The stream is not closed.
+   * Stores the content of the stream durably. Does not close the stream.
    *
-   * @throws StoreException REFUSED beyond the bound of all blobs, FULL or FAILED; nothing is kept
-   * @throws IOException what reading the stream threw
+   * @throws StoreException REFUSED if the store's size limit is exceeded, FULL or FAILED; nothing
+   *     is stored
+   * @throws IOException if reading the stream fails
    */
   Blob put(InputStream bytes) throws IOException;
 
   /**
-   * The same.
+   * Stores the content of the stream durably, and reports its hash as early as possible.
    *
    * @param named as for {@link #take}
    */
@@ -43,18 +44,18 @@ public interface BlobStore extends AutoCloseable {
     return blob;
   }
 
-  /** Stores these bytes; durable on return. Errors as {@link #put(InputStream)}. */
+  /** Stores the bytes durably. Fails like {@link #put(InputStream)}. */
   Blob put(byte[] bytes);
 
-  /** Stores a copy of the file; durable on return. Errors as {@link #put(InputStream)}. */
+  /** Stores a copy of the file durably. Fails like {@link #put(InputStream)}. */
   Blob put(Path file) throws IOException;
 
   /**
-   * Takes the file itself: it is gone from where it was, also when this fails. Durable on return.
-   * Errors as {@link #put(InputStream)}.
+   * Moves the file into the store durably. The source is removed even on failure. Fails like {@link
+   * #put(InputStream)}.
    *
-   * @param named told its name, if possible long before that: from then on {@link #read} has it,
-   *     but it may not outlive a crash yet, so nobody may name it in anything durable
+   * @param named called as soon as the hash is known. The blob is then available through {@link
+   *     #read}, but may not survive a crash yet, so no durable record may refer to it
    */
   default Blob take(Path file, Consumer<Blob> named) throws IOException {
     try {
@@ -66,7 +67,10 @@ public interface BlobStore extends AutoCloseable {
     }
   }
 
-  /** Its bytes as they lie there, unchecked, for whoever checks them himself; null if not here. */
+  /**
+   * Opens a blob without verification, for callers that verify it themselves. Returns null if the
+   * blob is missing.
+   */
   default FileChannel read(String sha256) throws IOException {
     try {
       return has(sha256) ? FileChannel.open(path(sha256), StandardOpenOption.READ) : null;
@@ -75,20 +79,24 @@ public interface BlobStore extends AutoCloseable {
     }
   }
 
-  /** Whether it is here, and durable. */
+  /** True if the blob is stored durably. */
   boolean has(String sha256);
 
   /**
-   * The same, but what lies near without being kept here is taken in. May take as long as a put.
+   * Like {@link #has}, but first imports the blob if an underlying store has it. May take as long
+   * as a put.
    */
   default boolean obtain(String sha256) {
     return has(sha256);
   }
 
-  /** Its length in bytes, or empty if it is not here. */
+  /** Returns the size in bytes, or empty if the blob is missing. */
   OptionalLong size(String sha256);
 
-  /** The older image that an image here builds on, and is kept with; null for all else. */
+  /**
+   * Returns the base image of an incremental image, or null for any other blob. The two are
+   * retained together.
+   */
   default Blob older(String sha256) {
     if (size(sha256).orElse(0) < BUILDS_BYTES_MIN) {
       return null;
@@ -100,7 +108,7 @@ public interface BlobStore extends AutoCloseable {
     }
   }
 
-  /** These names, and those that images among them build on. */
+  /** Returns the given hashes plus those of their base images. */
   default Set<String> withOlder(Set<String> names) {
     Set<String> all = new HashSet<>(names);
     for (String name : names) {
@@ -113,43 +121,46 @@ public interface BlobStore extends AutoCloseable {
   }
 
   /**
-   * Its bytes, checked while they are read: the end of the stream, or earlier, throws
-   * StoreException CORRUPT if they are not what was stored.
+   * Opens a stream that verifies the blob. If the content is corrupt, a read throws StoreException
+   * CORRUPT, at the latest at the end of the stream.
    *
-   * @throws StoreException REFUSED if it is not here
+   * @throws StoreException REFUSED if the blob is missing
    */
   InputStream open(String sha256);
 
-  /** The file that holds it, for programs that need a path; not to be changed. */
+  /** Returns the blob's file, for programs that need a path. The file must not be modified. */
   Path path(String sha256);
 
   /**
-   * Reads it all and compares.
+   * Reads the whole blob and checks its hash.
    *
-   * @throws StoreException CORRUPT with the file, REFUSED if it is not here
+   * @throws StoreException CORRUPT on a mismatch, REFUSED if the blob is missing
    */
   void verify(String sha256);
 
-  /** Deletes it; whether it was here. */
+  /** Deletes the blob and returns true if it existed. */
   boolean delete(String sha256);
 
-  /** The number of puts so far. To be taken before the set for {@link #sweep} is computed. */
+  /**
+   * Returns the number of puts so far. Read this before computing the set to pass to {@link
+   * #sweep}.
+   */
   long generation();
 
   /**
-   * Deletes all that nobody names.
+   * Deletes unreferenced blobs.
    *
-   * @param keep what is named
-   * @param upTo only what was last put up to this {@link #generation}: what came since may already
-   *     be named by somebody who is not in {@code keep}
-   * @return bytes freed
+   * @param keep the hashes of the referenced blobs
+   * @param upTo the newest {@link #generation} to delete; blobs stored later may have references
+   *     that {@code keep} does not include
+   * @return the number of bytes freed
    */
   long sweep(Set<String> keep, long upTo);
 
-  /** All that is here, by name. */
+  /** Returns all blobs, sorted by hash. */
   List<Blob> list();
 
-  /** Bytes of all blobs. */
+  /** Returns the total size of all blobs. */
   long bytes();
 
   /** The size of all blobs as a fraction of the configured limit. */
@@ -157,7 +168,7 @@ public interface BlobStore extends AutoCloseable {
     return 0;
   }
 
-  /** Whether the disk has room for more. Looks at it, and so may take as long as a disk does. */
+  /** True if the disk has space for new blobs. May block on disk I/O. */
   default boolean hasRoom() {
     return true;
   }

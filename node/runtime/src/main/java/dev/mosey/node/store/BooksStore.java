@@ -10,29 +10,30 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
- * Ordered keys and values with one writer: what journal, snapshots, history and, in a shared store,
- * output and blobs are kept in. {@link RocksStore} keeps them on this machine's disk, {@link
- * PostgresStore} in a database.
+ * An ordered key-value store with a single writer. It holds the journal, snapshots and history, and
+ * in a shared store also output and blobs. {@link RocksStore} uses the local disk, and {@link
+ * PostgresStore} uses a database.
  *
- * <p>A commit's future completes when it is durable, and many commits share one sync. Futures
- * complete on the writer thread: what hangs on them must be short or asynchronous.
+ * <p>Writes use group commit, and a commit's future completes when it is durable. Futures complete
+ * on the writer thread, so callbacks must be short or asynchronous.
  */
 public interface BooksStore extends AutoCloseable {
-  /** Between two tries to commit what was refused because too much waits. */
+  /** The delay before retrying a commit that was refused because the write queue is full. */
   long BUSY_PAUSE_NANOS = 20_000_000L;
 
   /**
    * Makes the changes durable.
    *
-   * @return completes after the sync; fails with a StoreException: REFUSED (too many wait), FULL,
-   *     or what made {@link #broken} complete (the outcome is then unknown until the next start)
+   * @return a future that completes after the sync, or fails with a StoreException: REFUSED (the
+   *     queue is full), FULL, or the error reported by {@link #broken}, in which case the outcome
+   *     is unknown until the next start
    */
   CompletableFuture<Void> commit(Commit commit);
 
   /**
-   * Makes several commits durable, in their order; each by itself, so that all of them together may
-   * be larger than what one can hold. Returns when they are. That too much waits for the store is
-   * no failure: what was refused is tried again.
+   * Submits several commits in order and waits until all are durable. They are committed
+   * separately, so their total size may exceed the limit for one commit. Commits refused by a full
+   * queue are retried.
    */
   default void commitAll(List<Commit> commits) {
     List<CompletableFuture<Void>> pending = commits.stream().map(this::commit).toList();
@@ -56,38 +57,47 @@ public interface BooksStore extends AutoCloseable {
     }
   }
 
-  /** Completes when everything that was given to {@link #commit} before it is done. */
+  /** Returns a future that completes when all earlier commits have completed. */
   CompletableFuture<Void> barrier();
 
-  /** Completes with the reason if the store stops writing for good; its user should then end. */
+  /**
+   * Returns a future that completes with the error if the store permanently stops writing. The
+   * caller should then shut down.
+   */
   CompletableFuture<StoreException> broken();
 
-  /** The value of a key. */
   Optional<byte[]> get(Family family, byte[] key);
 
   /**
-   * Visits the keys from {@code from} to {@code to} (exclusive) in order until false comes back.
+   * Visits the keys in [{@code from}, {@code to}) in ascending order until the visitor returns
+   * false.
    */
   void scan(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
-  /** Visits the keys below {@code to} (exclusive) down to {@code from} until false comes back. */
+  /**
+   * Visits the keys in [{@code from}, {@code to}) in descending order until the visitor returns
+   * false.
+   */
   void scanDown(Family family, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
-  /** Runs a read on the pool for reads, after all that was committed before. */
+  /** Runs a read on the reader pool after all earlier commits have completed. */
   <T> CompletableFuture<T> readAfterWrites(Supplier<T> read);
 
   /**
-   * Whether leases may be granted now. A store that another machine may take over answers false
-   * when its right to the books has lapsed, also while it can't be asked.
+   * True if the home may grant task leases now. A shared store returns false once its writer lease
+   * has expired, even if the database is unreachable.
    */
   boolean holdsRight();
 
-  /** Whether another has been seen to have opened the books since: they may be asked for again. */
+  /**
+   * True if another node is known to have taken over the job records. They can then be requested
+   * back.
+   */
   default boolean isTaken() {
     return false;
   }
 
-  /** Writes what waits, ends the reads and closes. Repeated calls do nothing. */
+  /** Writes the queued commits, stops the readers and closes the store. Idempotent. */
   @Override
   void close();
 }

@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** CRC32C over key and value, before the value: a value under the wrong key is noticed as well. */
+/**
+ * Prefixes a value with a CRC32C of its key and content, so that a value stored under the wrong key
+ * is also detected.
+ */
 final class Checksum {
   private static final int BYTES = 4;
 
@@ -14,7 +17,7 @@ final class Checksum {
     return ByteBuffer.allocate(BYTES + value.length).putInt(of(key, value, 0)).put(value).array();
   }
 
-  /** The value, or null if it is not what was sealed. */
+  /** Returns the value without its checksum, or null if the checksum does not match. */
   static byte[] open(byte[] key, byte[] sealed) {
     if (sealed.length < BYTES) {
       return null;

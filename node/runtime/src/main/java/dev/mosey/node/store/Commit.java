@@ -5,36 +5,36 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Changes that become durable together or not at all. Built by one thread, then given to {@link
- * BooksStore#commit} and not changed any more.
+ * A set of changes that is written atomically. One thread builds the commit and must not modify it
+ * after passing it to {@link BooksStore#commit}.
  */
 public final class Commit {
   private static final int OPERATION_BYTES = 32;
 
-  /** The families of keys in the store. */
+  /** The key spaces of the store, which are column families in RocksDB. */
   public enum Family {
-    /** Marks and positions. */
+    /** Metadata such as markers and positions. */
     META(0, "default"),
-    /** Journal. */
+    /** Journal records. */
     EVENTS(1, "events"),
-    /** Snapshots. */
+    /** Snapshots of the job records. */
     SNAPSHOTS(2, "snapshots"),
-    /** Ended processes. */
+    /** Finished tasks. */
     HISTORY(3, "history"),
-    /** What waits at a host for its home. */
+    /** Data that a host buffers until the home receives it. */
     SPOOL(4, "spool"),
-    /** Files, where they can't be on a disk: output in a shared store. */
+    /** The output segment files of a shared store. */
     FILES(5, null),
     /** Blobs in a shared store. */
     BLOBS(6, null);
 
-    /** In a database; never changed. */
+    /** The family's ID in the database. Must never change. */
     final int code;
 
-    /** Its column family in RocksDB; null if only a shared store has it. */
+    /** The RocksDB column family, or null if the family exists only in shared stores. */
     final String column;
 
-    /** Those that the embedded store has. */
+    /** Returns the families of the embedded store. */
     static List<Family> embedded() {
       return Arrays.stream(values()).filter(family -> family.column != null).toList();
     }
@@ -45,21 +45,24 @@ public final class Commit {
     }
   }
 
-  /** One change: {@code value} null means delete; {@code end} not null means delete up to it. */
+  /**
+   * A single change. A null {@code value} deletes the key, or the range up to {@code end} if that
+   * is not null.
+   */
   record Operation(Family family, byte[] key, byte[] value, byte[] end) {}
 
   private final List<Operation> operations = new ArrayList<>(2);
   private long bytes;
   private boolean unhurried;
 
-  /** Sets the value; a checksum over key and value goes with it. */
+  /** Sets a value, which is stored with a checksum of the key and value. */
   public Commit put(Family family, byte[] key, byte[] value) {
     bytes += key.length + value.length + OPERATION_BYTES;
     operations.add(new Operation(family, key, Checksum.seal(key, value), null));
     return this;
   }
 
-  /** Deletes the key if it is there. */
+  /** Deletes the key if it exists. */
   public Commit delete(Family family, byte[] key) {
     bytes += key.length + OPERATION_BYTES;
     operations.add(new Operation(family, key, null, null));
@@ -73,14 +76,16 @@ public final class Commit {
     return this;
   }
 
-  /** Adds all changes of another one. */
+  /** Adds all changes of another commit. */
   public Commit addAll(Commit other) {
     operations.addAll(other.operations);
     bytes += other.bytes;
     return this;
   }
 
-  /** Nobody waits for it: it may be synced with one that comes a little later. */
+  /**
+   * Allows the writer to delay this commit briefly, so that it can share a sync with a later one.
+   */
   public Commit unhurried() {
     unhurried = true;
     return this;
@@ -90,12 +95,11 @@ public final class Commit {
     return unhurried;
   }
 
-  /** Whether it changes nothing. */
   public boolean isEmpty() {
     return operations.isEmpty();
   }
 
-  /** About how many bytes it writes. */
+  /** Returns the approximate number of bytes that the commit writes. */
   public long bytes() {
     return bytes;
   }

@@ -13,20 +13,21 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * A node's data directory: locked for one process, on a local file system, with an identity.
+ * A node's data directory. It must be on a local file system, and one process at a time holds its
+ * lock.
  *
  * <pre>
- *   lock       pid of the process that has it
- *   identity   name, store id, session, place
- *   ballast    given back on a full disk
- *   seen       last write to its books in a database
+ *   lock       PID of the process that holds the lock
+ *   identity   node name, store ID, session, location
+ *   ballast    reserved space, released when the disk fills up
+ *   seen       last known write to the job records in a database
  *   books/     RocksDB: journal, snapshots, history, spool
  *   blobs/     images, jars, scripts, input files by SHA-256
- *   output/    what processes wrote, in segments
+ *   output/    task output, in segments
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-  /** Their locks and syncs promise less than the node's promises need. */
+  /** Locking and fsync on these file systems are too weak for the node's guarantees. */
   private static final Set<String> NETWORK_FILE_SYSTEMS =
       Set.of(
           "nfs",
@@ -100,25 +101,25 @@ public final class DataDirectory implements AutoCloseable {
     this.space = space;
   }
 
-  /** Says of what type the file system of a path is, as in {@code /proc/mounts}. */
+  /** Looks up the file system type of a path, as shown in {@code /proc/mounts}. */
   @FunctionalInterface
   public interface FileSystemType {
-    /** For instance {@code ext4} or {@code nfs4}. */
+    /** Returns the type, for example {@code ext4} or {@code nfs4}. */
     String of(Path path) throws IOException;
 
-    /** Asks the operating system. */
+    /** Returns the implementation that queries the operating system. */
     static FileSystemType real() {
       return path -> Files.getFileStore(path).type();
     }
   }
 
   /**
-   * Opens or creates the directory: locks it, finishes a restore that was interrupted, and raises
-   * the session number durably.
+   * Opens or creates the directory, locks it, completes an interrupted restore and durably
+   * increments the session number.
    *
-   * @param random draws the store id and fills the ballast
+   * @param random generates the store ID and the ballast content
    * @throws StoreException IN_USE, UNSUITABLE (network file system, another node's directory),
-   *     CORRUPT or FAILED, in one line
+   *     CORRUPT or FAILED
    */
   public static DataDirectory open(
       Path path, NodeName name, StoreSettings.Space settings, RandomGenerator random) {
@@ -173,7 +174,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Empty where it can't be found out, as below a root that is no mount point. */
+  /**
+   * Returns an empty string if the type is unknown, for example in a chroot whose root is not a
+   * mount point.
+   */
   private static String typeOf(Path path, FileSystemType fileSystemType) {
     try {
       return fileSystemType.of(path);
@@ -210,8 +214,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Machine, path and inode, as digits only, because a machine's id is for nobody else to see. Not
-   * the device: its number may be another one after every boot, and is so in containers.
+   * Returns a hash of the machine ID, path and inode. Hashing keeps the machine ID confidential.
+   * The device number is omitted because it can change between boots, especially in containers.
    */
   private static String placeOf(Path path) {
     try {
@@ -226,9 +230,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Whose data directory that is, without opening it.
+   * Returns the name of the node that owns a data directory, without locking it.
    *
-   * @throws StoreException REFUSED if it is none, or CORRUPT
+   * @throws StoreException REFUSED if the path is not a data directory, or CORRUPT
    */
   public static NodeName nameOf(Path path) {
     AtomicFile file = new AtomicFile(path.resolve("identity"));
@@ -242,21 +246,21 @@ public final class DataDirectory implements AutoCloseable {
                         + " 'books'"));
   }
 
-  /** Where it is. */
   public Path path() {
     return path;
   }
 
-  /** Who it is, as of this start. */
+  /** Returns the identity for the current session. */
   public synchronized DataDirectoryIdentity identity() {
     return identity;
   }
 
   /**
-   * The mark of all that runs for this directory: a daemon that starts on it ends what an earlier
-   * one has left. A copy has another mark, so that it ends nothing of the original's.
+   * Returns the tag of all processes started for this directory, by which a new daemon finds and
+   * kills its predecessor's orphans. A copy of the directory has a different tag, so it never kills
+   * the original's processes.
    *
-   * @throws StoreException FAILED if the directory can't be read
+   * @throws StoreException FAILED if the directory cannot be read
    */
   public String fence() {
     try {
@@ -268,22 +272,22 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Tells the machine that has it from others that have had the node's name: one with another
-   * directory, with a copy of this one, or with this one before it was moved.
+   * Returns an ID that distinguishes nodes with the same name. It differs for another directory,
+   * for a copy of this one, and after a move.
    */
   public String mark() {
     return identity().storeId() + "-" + place;
   }
 
   /**
-   * Whether it is not where its node was a member last: it has been moved, or it is a copy, whose
-   * original may run. Stays so over restarts until {@link #settle}.
+   * True if the directory was moved or copied since its node last joined a cluster; the original
+   * may still be running. Stays true across restarts until {@link #settle} is called.
    */
   public synchronized boolean isElsewhere() {
     return !identity.place().equals(Optional.of(place));
   }
 
-  /** To be called when its node is a member: here is its place from now on. */
+  /** Records the current location in the identity. Call once the node has joined the cluster. */
   public synchronized void settle() {
     if (!isElsewhere()) {
       return;
@@ -293,7 +297,7 @@ public final class DataDirectory implements AutoCloseable {
     identity = settled;
   }
 
-  /** Raises the session of this start durably, if it is lower. */
+  /** Durably raises the session number to at least the given value. */
   synchronized void raiseSession(long least) {
     if (identity.session() >= least) {
       return;
@@ -303,17 +307,16 @@ public final class DataDirectory implements AutoCloseable {
     identity = raised;
   }
 
-  /** Whether it was made by this start. */
+  /** True if this session created the directory's identity. */
   public boolean isNew() {
     return isNew;
   }
 
-  /** The space left on its disk. */
   public DiskSpaceMonitor space() {
     return space;
   }
 
-  /** To be called when the books have durably got their new epoch after a restore. */
+  /** Clears the restored flag. Call once the job records have durably received their new epoch. */
   public synchronized void clearRestored() {
     if (!identity.restored()) {
       return;
@@ -323,7 +326,7 @@ public final class DataDirectory implements AutoCloseable {
     identity = cleared;
   }
 
-  /** A small file of that name in this directory, for instance the members remembered. */
+  /** Returns a small state file in this directory, such as the list of known members. */
   public AtomicFile file(String name) {
     return new AtomicFile(path.resolve(name));
   }

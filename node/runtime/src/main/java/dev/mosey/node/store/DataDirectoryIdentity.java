@@ -7,18 +7,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Who a data directory is.
+ * The persistent identity of a data directory.
  *
  * @param name the node's name
- * @param storeId 16 hex digits, drawn when the directory was created; a restored copy keeps them
- * @param session grows with every start of a node of this name; never repeats, also not after a
- *     restore or with an empty directory: {@link NodeStore#open} keeps it above the clock
- * @param place where the directory was when its node was a member last, see {@link
- *     DataDirectory#isElsewhere}; empty in one that an older version has written
- * @param restoredAt when this directory was brought back from a backup, until {@link
- *     DataDirectory#clearRestored} is called. While it is set, the books must be opened with an
- *     epoch above their own and not below {@code restoredAt} in epoch seconds: two restores of one
- *     backup then never share an epoch
+ * @param storeId 16 random hex digits, chosen when the directory was created and preserved by a
+ *     restore
+ * @param session increases with every start of a node with this name. It never repeats, even after
+ *     a restore or with an empty directory, because {@link NodeStore#open} raises it to the current
+ *     time
+ * @param place the directory's location when its node last joined a cluster (see {@link
+ *     DataDirectory#isElsewhere}); empty if written by an older version
+ * @param restoredAt the time of a restore from a backup, until {@link DataDirectory#clearRestored}
+ *     is called. While it is set, the job records must be opened with a higher epoch that is at
+ *     least {@code restoredAt} in Unix seconds, so that two restores of one backup never share an
+ *     epoch
  */
 public record DataDirectoryIdentity(
     NodeName name,
@@ -27,7 +29,7 @@ public record DataDirectoryIdentity(
     Optional<String> place,
     Optional<Instant> restoredAt) {
 
-  /** Whether the books still have to be given a new epoch. */
+  /** True if the directory was restored and the job records still need a new epoch. */
   public boolean restored() {
     return restoredAt.isPresent();
   }

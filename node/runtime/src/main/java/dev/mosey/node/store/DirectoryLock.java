@@ -13,13 +13,13 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Gives a data directory to one process at a time. The operating system drops the lock when the
- * process ends, however it ends.
+ * An exclusive lock on a data directory. The operating system releases the lock when the process
+ * exits or is killed.
  */
 final class DirectoryLock implements Closeable {
   /**
-   * Directories locked by this JVM. Asked first, because closing a second channel on the lock file
-   * would silently drop the lock that the first one holds (POSIX record locks).
+   * The directories locked by this JVM. This set is checked first, because closing a second channel
+   * on the lock file would silently release the POSIX record lock held by the first.
    */
   private static final Set<Path> HELD = new HashSet<>();
 

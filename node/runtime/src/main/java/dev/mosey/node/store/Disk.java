@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The few file operations on which durability rests. They are an interface so that a test can watch
- * their order, let one fail, or lose what was never synced.
+ * The file operations that durability depends on. Tests implement this interface to check the order
+ * of operations, inject failures and drop unsynced data.
  */
 interface Disk {
-  /** The machine's own file systems. */
+  /** Returns the implementation that uses the local file systems. */
   static Disk real() {
     return RealDisk.INSTANCE;
   }
@@ -29,25 +29,25 @@ interface Disk {
   /** Renames within one file system, replacing the target atomically. */
   void rename(Path from, Path to) throws IOException;
 
-  /** Deletes the file if it is there. */
+  /** Deletes the file if it exists. */
   void delete(Path file) throws IOException;
 
   /** Makes creations, renames and deletions in this directory durable. */
   void syncDirectory(Path directory) throws IOException;
 
-  /** Makes a directory, and those above it, if they are not there. */
+  /** Creates a directory and any missing parents. */
   default void createDirectories(Path directory) throws IOException {
     Files.createDirectories(directory);
   }
 
-  /** The names of what is in a directory, in no order. */
+  /** Returns the names of the directory's entries, in no particular order. */
   default List<String> list(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).toList();
     }
   }
 
-  /** All bytes of a file, or empty if there is none. */
+  /** Returns the content of a file, or empty if the file does not exist. */
   default Optional<byte[]> readWhole(Path file) throws IOException {
     try {
       return Optional.of(Files.readAllBytes(file));
@@ -56,27 +56,25 @@ interface Disk {
     }
   }
 
-  /** An open file. Safe for use by several threads. */
+  /** An open file. Thread-safe. */
   interface DiskFile extends Closeable {
-    /** Where it is. */
     Path path();
 
-    /** Bytes in the file. */
+    /** Returns the file size in bytes. */
     long size() throws IOException;
 
-    /** Writes all that remains in the buffer, which has an array, at that position. */
+    /** Writes the remaining bytes of an array-backed buffer at the given position. */
     void write(ByteBuffer bytes, long position) throws IOException;
 
     /**
-     * Fills the buffer, which has an array, from that position as far as the file reaches; returns
-     * the bytes read.
+     * Reads into an array-backed buffer until it is full or the file ends. Returns the number of
+     * bytes read.
      */
     int read(ByteBuffer bytes, long position) throws IOException;
 
-    /** Cuts the file to that length. */
     void truncate(long length) throws IOException;
 
-    /** Returns when all that was written is on the disk. */
+    /** Blocks until all written data is durable. */
     void sync() throws IOException;
   }
 }

@@ -5,20 +5,20 @@ import java.util.Random;
 import java.util.function.LongSupplier;
 
 /**
- * Watches the space left on the data directory's disk, so that a full disk is met by refusing work
- * and not by a failed write. It gives the ballast back when the space becomes critical and takes it
- * again when there is room.
+ * Monitors the free space of the data directory, so that the node refuses work before writes start
+ * to fail. It releases the ballast when space becomes critical and allocates it again when space
+ * recovers.
  */
 public final class DiskSpaceMonitor {
   /** How full the disk is. */
   public enum Level {
-    /** Room enough. */
+    /** There is enough free space. */
     ROOMY,
-    /** Take no new work: no submits, no images, no input files. */
+    /** New jobs, images and input files are refused. */
     LOW,
-    /** The ballast is given back; only ends of what runs may be written. */
+    /** The ballast is released. The remaining space is for recording the exits of running tasks. */
     CRITICAL,
-    /** Nothing is written any more. */
+    /** All writes are refused. */
     FULL
   }
 
@@ -55,17 +55,19 @@ public final class DiskSpaceMonitor {
         new StoreSettings.Space(0, 0, 0, 0));
   }
 
-  /** As of the last look, at most 50 ms or 1 MiB ago while something writes. */
+  /**
+   * Returns the level at the last check. During writes, a check runs at least every 50 ms or 1 MiB.
+   */
   public Level level() {
     return level;
   }
 
-  /** Whether new work may be taken; looks at the disk if the last look is old. */
+  /** True if new work may be accepted. Checks the disk if the last reading is stale. */
   public boolean admitsNewWork() {
     return announce(0) == Level.ROOMY;
   }
 
-  /** Called before so many bytes are written; returns the level at which that happens. */
+  /** Accounts for an upcoming write and returns the resulting level. */
   synchronized Level announce(long bytes) {
     if (nanoClock.getAsLong() - lookedAt >= LOOK_EVERY_NANOS
         || announcedSince + bytes >= LOOK_EVERY_BYTES
@@ -95,7 +97,7 @@ public final class DiskSpaceMonitor {
     if (settings.floorBytes() > 0 && bytes < settings.floorBytes()) {
       return Level.FULL;
     }
-    // The space that the ballast left is for ends, whatever its size.
+    // Space freed by the ballast is reserved for recording exits, however large it is.
     if (settings.ballastBytes() > 0 && !ballast.held()) {
       return Level.CRITICAL;
     }

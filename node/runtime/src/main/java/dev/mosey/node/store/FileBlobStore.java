@@ -28,8 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Blobs as files {@code ab/cdef...}. A put writes to {@code incoming/}, syncs, renames, syncs the
- * directory, and only then returns the name.
+ * Stores blobs as files named {@code ab/cdef...}. A put writes to {@code incoming/}, syncs the
+ * file, renames it and syncs the directory before it returns.
  */
 public final class FileBlobStore implements BlobStore {
   private static final long SYNC_EVERY_BYTES = 256 << 20;
@@ -44,17 +44,17 @@ public final class FileBlobStore implements BlobStore {
   private final DiskSpaceMonitor space;
   private final Map<String, Kept> kept = new ConcurrentHashMap<>();
 
-  /** Where blobs are that have a name and are not durable yet. */
+  /** The temporary files of blobs that are hashed but not yet durable. */
   private final Map<String, Path> early = new ConcurrentHashMap<>();
 
   private final AtomicLong generation = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong temporaries = new AtomicLong();
 
-  /** Held by a delete, and by a backup all along. Taken before {@link #placement}. */
+  /** Held during a delete and for the whole of a backup. Acquire before {@link #placement}. */
   private final Object deletion = new Object();
 
-  /** Held while a file is deleted or put in place. */
+  /** Held while a file is deleted or renamed into place. */
   private final Object placement = new Object();
 
   private FileBlobStore(Disk disk, Path root, long bytesMax, DiskSpaceMonitor space) {
@@ -66,7 +66,7 @@ public final class FileBlobStore implements BlobStore {
   }
 
   /**
-   * Opens or creates the blobs of a data directory. What a crash left half written is deleted.
+   * Opens or creates the blob store of a data directory, and deletes partial files left by a crash.
    *
    * @throws StoreException FULL or FAILED
    */
@@ -112,8 +112,8 @@ public final class FileBlobStore implements BlobStore {
   }
 
   /**
-   * What this store has put itself, as the environment of all that one shell submits, costs no
-   * disk.
+   * Skips the write if this instance has already stored the content, such as the environment of
+   * repeated submits from one shell.
    */
   @Override
   public Blob put(byte[] content) {
@@ -162,7 +162,7 @@ public final class FileBlobStore implements BlobStore {
         digest.update(chunk, 0, count);
         write(file, chunk, count, size);
         size += count;
-        // Not all at the end, where whoever sends it waits for an answer.
+        // Sync incrementally, so that the sender does not wait for one long sync at the end.
         if (size / SYNC_EVERY_BYTES > (size - count) / SYNC_EVERY_BYTES) {
           file.sync();
         }
@@ -234,7 +234,7 @@ public final class FileBlobStore implements BlobStore {
 
   @Override
   public FileChannel read(String sha256) throws IOException {
-    // While nothing is put in its place: what is looked for is at the one path or at the other.
+    // The lock excludes renames, so the blob is at either its temporary or its final path.
     synchronized (placement) {
       Path temporary = early.get(sha256);
       if (temporary != null && Files.exists(temporary)) {
@@ -271,7 +271,10 @@ public final class FileBlobStore implements BlobStore {
         "remove finished jobs, or raise mosd.store.blobs.bytes-max");
   }
 
-  /** Gives the synced file its name, unless it is here already; whether it was added. */
+  /**
+   * Syncs the file and renames it into place, unless the blob already exists. Returns true if the
+   * blob was added.
+   */
   private boolean place(Disk.DiskFile file, Path temporary, String name, long size) {
     Path target = path(name);
     try {
@@ -286,13 +289,13 @@ public final class FileBlobStore implements BlobStore {
             Files.createDirectories(target.getParent());
             disk.syncDirectory(root);
           }
-          // It may have gone between the first look and this one.
+          // The blob may have been deleted since the check above.
           if (!synced) {
             file.sync();
           }
           disk.rename(temporary, target);
         }
-        // Also for a known one: it may have been seen after a crash without being durable.
+        // Needed for existing blobs too: a file found after a crash may not be durable yet.
         disk.syncDirectory(target.getParent());
         kept.put(name, new Kept(size, generation.incrementAndGet()));
         return !known;
@@ -353,7 +356,10 @@ public final class FileBlobStore implements BlobStore {
     return delete(sha256, Long.MAX_VALUE) > 0;
   }
 
-  /** Deletes it if it was last put up to that generation; the bytes freed, at least 1, or 0. */
+  /**
+   * Deletes the blob unless it was stored after the given generation. Returns the bytes freed (at
+   * least 1), or 0 if nothing was deleted.
+   */
   private long delete(String sha256, long upTo) {
     synchronized (deletion) {
       synchronized (placement) {
@@ -413,7 +419,7 @@ public final class FileBlobStore implements BlobStore {
     return (double) bytes.get() / bytesMax;
   }
 
-  /** An action during which nothing is deleted. */
+  /** An action to run while deletion is suspended. */
   interface Action {
     void run() throws IOException;
   }
@@ -434,7 +440,7 @@ public final class FileBlobStore implements BlobStore {
     }
   }
 
-  /** Nothing is held open. */
+  /** Does nothing, because the store keeps no files open. */
   @Override
   public void close() {}
 
@@ -446,7 +452,7 @@ public final class FileBlobStore implements BlobStore {
     }
   }
 
-  /** Hashes what is read and compares at the end. */
+  /** Hashes the bytes as they are read, and verifies the hash at the end of the stream. */
   private final class Checked extends FilterInputStream {
     private final String name;
     private final MessageDigest digest = sha256();
@@ -483,7 +489,7 @@ public final class FileBlobStore implements BlobStore {
 
     @Override
     public long skip(long count) throws IOException {
-      // Through read, so that what is skipped is hashed as well.
+      // Read the skipped bytes so that they are hashed too.
       return readNBytes((int) Math.min(count, CHUNK_BYTES)).length;
     }
 

@@ -8,19 +8,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One thread that writes everything that waits as one group with one sync, and only then completes
- * the futures. After a failed write nothing more is written: whether a failed sync lost something
- * can't be found out by repeating it.
+ * Implements group commit: one thread writes all queued commits with a single sync, then completes
+ * their futures. The writer stops permanently after a failed write, because retrying a failed sync
+ * cannot reveal whether data was lost.
  */
 final class GroupCommitWriter implements AutoCloseable {
-  /** Where the groups go. */
+  /** The storage engine that writes the groups. */
   interface Sink {
     /**
-     * Throws if so many bytes can't be taken now; nothing was tried then, and later ones may be.
+     * Throws if this many bytes cannot be written now. This is not fatal, because no write was
+     * attempted.
      */
     void admit(long bytes);
 
-    /** Writes the commits of a group and syncs; throws if that is not certain. */
+    /** Writes and syncs a group of commits. Throws if durability is uncertain. */
     void write(List<Commit> group);
   }
 
@@ -47,7 +48,7 @@ final class GroupCommitWriter implements AutoCloseable {
     thread.start();
   }
 
-  /** Completed with the first failure when the writer stops for good. */
+  /** Returns a future that completes with the error that stopped the writer permanently. */
   CompletableFuture<StoreException> broken() {
     return broken;
   }
@@ -68,7 +69,7 @@ final class GroupCommitWriter implements AutoCloseable {
       queuedBytes.addAndGet(-commit.bytes());
       return CompletableFuture.failedFuture(busy());
     }
-    // The writer may have ended and emptied its queue between the check above and the offer.
+    // The writer may have exited and drained its queue between the check above and the offer.
     if (ended && queue.remove(waiting)) {
       waiting.done.completeExceptionally(broken.isDone() ? refusal() : closedException());
     }
@@ -125,8 +126,8 @@ final class GroupCommitWriter implements AutoCloseable {
   }
 
   /**
-   * Waits for one and takes what else is there; for others as well, for a moment, while nobody
-   * waits for any of them. Returns whether to stop after it.
+   * Waits for a commit and collects the others that are queued. While all of them are deferrable,
+   * waits briefly for more. Returns true if the writer must stop after this group.
    */
   private boolean take(List<Waiting> group) throws InterruptedException {
     long bytes = 0;
@@ -181,7 +182,7 @@ final class GroupCommitWriter implements AutoCloseable {
     }
   }
 
-  /** Writes what waits, then ends the thread. */
+  /** Writes the queued commits, then stops the thread. */
   @Override
   public void close() {
     closed = true;

@@ -16,11 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Ended processes of one home, outside its books: nothing of it is read at a start. Filled by a
- * projection of the journal, whose position is stored together with what it put.
+ * Stores the finished tasks of one home separately from its job records, so that startup does not
+ * read them. A projection of the journal writes the entries atomically with its own position.
  *
- * <p>Keys, all below the home's name: {@code 1 job task} holds the entry, {@code 2 endedAt job
- * task} orders them by their end, {@code 3 job task} is there while the entry is open.
+ * <p>All keys are prefixed with the home's name. {@code 1 job task} holds the entry, {@code 2
+ * endedAt job task} indexes it by finish time, and {@code 3 job task} exists while the entry is
+ * open.
  */
 public final class HistoryStore {
   private static final byte BY_ID = 1;
@@ -39,28 +40,28 @@ public final class HistoryStore {
   private long count;
 
   /**
-   * An ended process.
+   * A finished task.
    *
-   * @param endedAtMillis epoch milliseconds, not negative
-   * @param content as the caller wants it, opaque here
-   * @param open whether something is still to be done for it, so that {@link #open} has it; what is
-   *     read in another way does not say
+   * @param endedAtMillis the finish time in epoch milliseconds; not negative
+   * @param content the serialized row, opaque to this class
+   * @param open true if work such as a notification is outstanding, so that the entry is indexed as
+   *     open; always false in entries read from the store
    */
   public record Entry(ProcessId process, long endedAtMillis, byte[] content, boolean open) {
-    /** One for which all is done. */
+    /** Creates an entry with no outstanding work. */
     public Entry(ProcessId process, long endedAtMillis, byte[] content) {
       this(process, endedAtMillis, content, false);
     }
   }
 
   /**
-   * A part of the list, latest end first.
+   * A page of entries, most recently finished first.
    *
-   * @param next gives the following page, empty at the end
+   * @param next the cursor for the next page; empty at the end
    */
   public record Page(List<Entry> entries, Optional<String> next) {}
 
-  /** The history of that home in a store; reads one small value. */
+  /** Opens the history of a home. Reads only the position and the entry count. */
   public HistoryStore(BooksStore store, NodeName home, StoreSettings.Books settings) {
     this.store = store;
     this.home = home;
@@ -77,25 +78,24 @@ public final class HistoryStore {
             });
   }
 
-  /** How far the projection has come: the position of the last put that is durable or under way. */
+  /** Returns the journal position of the last put, which may still be in progress. */
   public synchronized long position() {
     return position;
   }
 
-  /** Entries kept. */
+  /** Returns the number of stored entries. */
   public synchronized long count() {
     return count;
   }
 
   /**
-   * Puts a batch and the projection's position; the oldest entries of earlier batches go when there
-   * are too many. A batch at or below the known position changes nothing, and the same entry again
-   * replaces itself.
+   * Stores a batch together with the projection's position, and deletes the oldest entries if the
+   * limit is exceeded. A batch at or below the current position is ignored. A new entry for the
+   * same task replaces the old one.
    *
-   * @param isAwaited whether somebody waits for what happens next; else it may be synced with
-   *     others
-   * @return completes when it is durable; errors as {@link BooksStore#commit}. After a failure make
-   *     a new HistoryStore: this one no longer knows its position
+   * @param isAwaited true to sync immediately; otherwise the write may be delayed to share a sync
+   * @return a future as for {@link BooksStore#commit}. After a failure, the cached position is
+   *     invalid and the caller must create a new HistoryStore
    */
   public synchronized CompletableFuture<Void> put(List<Entry> batch, long upTo, boolean isAwaited) {
     if (upTo <= position) {
@@ -133,7 +133,7 @@ public final class HistoryStore {
     }
   }
 
-  /** Every open entry, by job. */
+  /** Returns all open entries, in job order. */
   public List<Entry> open() {
     List<Entry> entries = new ArrayList<>();
     for (ProcessId process : openOnes()) {
@@ -153,10 +153,10 @@ public final class HistoryStore {
   }
 
   /**
-   * Puts an entry in the place of another of the same process and end, unless that has been put
-   * anew or deleted meanwhile.
+   * Replaces an entry with one for the same task and finish time, unless the stored entry has
+   * changed or been deleted.
    *
-   * @return completes when it is durable; errors as {@link BooksStore#commit}
+   * @return a future as for {@link BooksStore#commit}
    */
   public synchronized CompletableFuture<Void> replace(Entry old, Entry now) {
     Optional<Entry> there = get(old.process());
@@ -179,18 +179,17 @@ public final class HistoryStore {
     commit.put(Family.META, positionKey, value);
   }
 
-  /** The entry of a process. */
   public Optional<Entry> get(ProcessId process) {
     checkHome(process);
     return store.get(Family.HISTORY, key(process)).map(value -> decode(process, value));
   }
 
   /**
-   * The latest entries, or those after a page.
+   * Returns a page of entries, most recently finished first.
    *
-   * @param next from the page before; empty for the first
-   * @param max 1 to 10,000
-   * @throws IllegalArgumentException if {@code next} did not come from a page
+   * @param next the cursor from the previous page; empty for the first page
+   * @param max the page size, from 1 to 10,000
+   * @throws IllegalArgumentException if the cursor is invalid
    */
   public Page page(Optional<String> next, int max) {
     int limit = Math.clamp(max, 1, PAGE_MAX);
@@ -218,8 +217,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Visits every entry of the jobs after that number, by job, a job's own entry after those of its
-   * tasks, until false comes back. Much faster than pages.
+   * Visits the entries of all later jobs, in job order, until the visitor returns false. An array's
+   * entry follows those of its tasks. This is much faster than paging.
    */
   public void visit(long afterJob, Predicate<Entry> visitor) {
     ByteBuffer from = ByteBuffer.allocate(prefix.length + 1 + Long.BYTES);
@@ -230,7 +229,7 @@ public final class HistoryStore {
         (key, value) -> visitor.test(decode(processOf(key), value)));
   }
 
-  /** Visits what has ended, the longest ago first, until false comes back. */
+  /** Visits finished tasks, oldest first, until the visitor returns false. */
   public void visitByEnd(Predicate<ProcessId> visitor) {
     store.scan(
         Family.HISTORY,
@@ -251,9 +250,9 @@ public final class HistoryStore {
   }
 
   /**
-   * Deletes what ended before a time.
+   * Deletes the entries that finished before the given time.
    *
-   * @return completes with the number deleted when that is durable
+   * @return a future that completes with the number of deleted entries once the deletion is durable
    */
   public synchronized CompletableFuture<Long> prune(long endedBeforeMillis) {
     CompletableFuture<Long> all = CompletableFuture.completedFuture(0L);
@@ -273,7 +272,9 @@ public final class HistoryStore {
     return all;
   }
 
-  /** Adds the deletion of up to {@code max} entries that ended before the time. */
+  /**
+   * Adds deletions to the commit for up to {@code max} entries that finished before the given time.
+   */
   private long deleteOldest(Commit commit, long endedBeforeMillis, long max) {
     List<byte[]> keys = new ArrayList<>();
     store.scan(
@@ -332,7 +333,7 @@ public final class HistoryStore {
         .array();
   }
 
-  /** Of either key: both end with it. */
+  /** Extracts the task ID, which is the suffix of every kind of key. */
   private ProcessId processOf(byte[] key) {
     ByteBuffer numbers = ByteBuffer.wrap(key, key.length - ID_BYTES, ID_BYTES);
     return new ProcessId(home, numbers.getLong(), numbers.getInt());

@@ -4,17 +4,18 @@ import dev.mosey.protocol.id.NodeName;
 import java.util.function.Supplier;
 
 /**
- * All that one home keeps: its books, what its processes wrote, its blobs and its history. In the
- * embedded store it is one with the node's own; in a shared store it can be opened by any node.
+ * The storage of one home: job records, task output, blobs and history. An embedded store is part
+ * of the node's data directory, while any node can open a shared store.
  *
- * @param storeId identity of these books
- * @param newEpoch whether the books must be given a new epoch: they come from a backup, or another
- *     machine had them
- * @param fromBackup whether they are older than the last that were written
- * @param epochRaised to be told when they durably have it
- * @param wantedBy the node that asks for the books back from a deputy, or empty
- * @param blobs of the home
- * @param guestBlobs the same as guests on this node see them: what they put stays on the node
+ * @param storeId the identity of the job records
+ * @param newEpoch true if the job records need a new epoch, because they were restored or last
+ *     opened by another machine
+ * @param fromBackup true if the job records are older than the last known write
+ * @param epochRaised must be called once the new epoch is durable
+ * @param wantedBy supplies the node that requests the job records back from a deputy, or an empty
+ *     string
+ * @param blobs the home's blobs
+ * @param guestBlobs the view of the blobs for guests on this node, whose writes stay local
  */
 public record HomeStore(
     NodeName name,
@@ -30,12 +31,15 @@ public record HomeStore(
     StoreSettings settings)
     implements AutoCloseable {
 
-  /** Its history, read once more: after a failed put one no longer knows its position. */
+  /**
+   * Opens a fresh history store, which is needed after a failed put invalidates the cached
+   * position.
+   */
   public HistoryStore history() {
     return new HistoryStore(books, name, settings.books());
   }
 
-  /** Makes everything durable and gives the books back. */
+  /** Syncs all data and releases the job records. */
   @Override
   public void close() {
     try (books) {

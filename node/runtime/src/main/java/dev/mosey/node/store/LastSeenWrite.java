@@ -6,14 +6,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last write to its books in the database that a node has seen, as its own disk remembers it.
- * What the database says of its last write only grows, whoever has the books. So when it says less,
- * the database was brought back from a backup, or has lost its newest writes.
+ * Detects that the database has been restored from a backup or has lost recent writes. The node
+ * records on its local disk the time of the last write to its job records. That time only increases
+ * in the database, whichever node writes, so a lower value means that writes were lost.
  */
 final class LastSeenWrite {
   private static final Logger LOG = LoggerFactory.getLogger(LastSeenWrite.class);
 
-  /** After all writes: a crash before the new epoch forgets nothing. */
+  /**
+   * A sentinel later than any write, so that a detected restore is still known after a crash before
+   * the new epoch.
+   */
   private static final long UNTIL_NEW_EPOCH = Long.MAX_VALUE;
 
   private final AtomicFile file;
@@ -21,11 +24,13 @@ final class LastSeenWrite {
   private final boolean fromBackup;
   private long seen;
 
-  /** Compares what is remembered with books that were just opened, and looks on from there. */
+  /**
+   * Compares the recorded time with the newly opened job records, and starts tracking their writes.
+   */
   LastSeenWrite(AtomicFile file, PostgresStore books) {
     this.file = file;
     this.books = books;
-    // What was seen of other books says nothing: the database may have been begun anew.
+    // Ignore a time recorded for another store ID; the database may have been recreated.
     String mark = books.storeId() + " ";
     seen =
         file.readText()
@@ -40,7 +45,8 @@ final class LastSeenWrite {
           books.storeId(),
           time(books.written()),
           time(seen));
-      // Deputies open the books of others sooner than these do, and remember nothing of them.
+      // Mark the other homes too: a deputy, which has no recorded time, may open their job records
+      // first.
       if (seen != UNTIL_NEW_EPOCH) {
         books.othersAreFromBackup(seen);
       }
@@ -53,12 +59,14 @@ final class LastSeenWrite {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
-  /** Whether the books were older, when they were opened, than what this node had seen. */
+  /**
+   * True if the job records, when opened, were older than the last write that this node had seen.
+   */
   boolean fromBackup() {
     return fromBackup;
   }
 
-  /** They are the right ones from now on. */
+  /** Accepts the restored job records as current once their new epoch is durable. */
   synchronized void epochRaised() {
     seen = 0;
     look();

@@ -9,11 +9,11 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native code. If {@code librocksdbjni-linux64.so} (or the one of another platform)
- * lies in {@code java.library.path}, as in the distribution, nothing is unpacked: faster, and
- * independent of a temporary directory from which nothing may be executed. Otherwise it is unpacked
- * and, once loaded, deleted: RocksDB itself would leave that to the JVM's exit hooks, which a
- * daemon that is killed never runs.
+ * Loads the RocksDB native library. If {@code librocksdbjni-linux64.so} or its equivalent is on
+ * {@code java.library.path}, as in the distribution, nothing is extracted; this is faster and works
+ * with a noexec temporary directory. Otherwise the library is extracted, loaded and deleted
+ * immediately. RocksDB would leave the deletion to JVM shutdown hooks, which a killed daemon never
+ * runs.
  */
 final class NativeLibrary {
   private static boolean loaded;

@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All that a node keeps, opened in the right order and closed in the reverse one. To be opened in
- * main before the actor system is made: a store that can't be opened then ends the start with one
- * line instead of leaving actors that never recover.
+ * Opens all stores of a node in dependency order and closes them in reverse. The daemon opens them
+ * before it creates the actor system, so that a failure aborts startup with a one-line error
+ * instead of leaving actors that never recover.
  *
- * <p>What the node keeps for its guests is always on its own disk. The books of its home, with
- * their output and blobs, are there as well, or in a shared store.
+ * <p>Guest data is always on the local disk. The home's job records, output and blobs are either
+ * local or in a shared store.
  */
 public final class NodeStore implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
@@ -60,13 +60,13 @@ public final class NodeStore implements AutoCloseable {
    * Opens or creates the stores of a node.
    *
    * @param path the data directory
-   * @param sharing whether, and in which database, the books of its home are
-   * @param deputyBy the node that has started this one as a deputy for a home that is away
-   * @param restoreFrom a backup that replaces what is there, before anything is opened
-   * @param now when that happens; the session is not below it in epoch seconds, so that it is above
-   *     all that a node of this name had with a directory that is lost
-   * @param random draws the store id of a new directory
-   * @throws StoreException with one line and a hint; nothing is left open
+   * @param sharing selects the embedded store or a database for the job records
+   * @param deputyBy the node that started this daemon as a deputy for an unreachable home
+   * @param restoreFrom a backup to restore before anything is opened
+   * @param now the current time. The session number is raised to at least this value in Unix
+   *     seconds, so that it exceeds the sessions of any lost data directory of this node
+   * @param random generates the store ID of a new directory
+   * @throws StoreException if a store cannot be opened; nothing is left open
    */
   public static NodeStore open(
       Path path,
@@ -131,7 +131,7 @@ public final class NodeStore implements AutoCloseable {
         settings);
   }
 
-  /** What has been opened, for the case that the next can't be. */
+  /** Tracks the resources to close if a later one fails to open. */
   private static final class Opened {
     private final ArrayDeque<AutoCloseable> all = new ArrayDeque<>();
 
@@ -151,52 +151,57 @@ public final class NodeStore implements AutoCloseable {
     }
   }
 
-  /** The directory: identity, small files, space left. */
   public DataDirectory directory() {
     return directory;
   }
 
-  /** The books of this node's home, and all that belongs to them. */
+  /** Returns the storage of this node's home. */
   public HomeStore home() {
     return home;
   }
 
-  /** The database from which books are opened, if this node is set to one. */
+  /** Returns the shared store, if this node is configured to use a database. */
   public Optional<SharedStore> shared() {
     return shared;
   }
 
-  /** Journal and snapshots; give it to the actor system with {@code StoreSetup}. */
+  /**
+   * Returns the store for the journal and snapshots. Pass it to the actor system with {@code
+   * StoreSetup}.
+   */
   public BooksStore books() {
     return home.books();
   }
 
-  /** Images, jars, scripts, input files. */
+  /** Returns the store for images, jars, scripts and input files. */
   public BlobStore blobs() {
     return home.blobs();
   }
 
-  /** What processes wrote. */
+  /** Returns the store for task output. */
   public OutputStore output() {
     return home.output();
   }
 
-  /** Ended processes. */
+  /** Returns the store for finished tasks. */
   public HistoryStore history() {
     return history;
   }
 
-  /** The same, read from the disk once more: after a failed put it no longer knows its position. */
+  /**
+   * Opens a fresh history store, which is needed after a failed put invalidates the cached
+   * position.
+   */
   public HistoryStore historyAgain() {
     return home.history();
   }
 
-  /** What waits for other homes. */
+  /** Returns the buffer for data that is waiting to be sent to other homes. */
   public Spool spool() {
     return spool;
   }
 
-  /** For a backup, which is one of the node's own disk. */
+  /** Returns the local RocksDB store, for backups. */
   RocksStore localBooks() {
     return local;
   }
@@ -214,7 +219,7 @@ public final class NodeStore implements AutoCloseable {
         "back up the database with PostgreSQL's tools, such as pg_dump");
   }
 
-  /** Makes everything durable and closes it. */
+  /** Syncs and closes all stores. */
   @Override
   public void close() {
     try (directory;

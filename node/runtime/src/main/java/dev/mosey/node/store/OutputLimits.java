@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** How much of a stream is kept. Safe for use by several threads. */
+/** Tracks the size limit for each task's output streams. Thread-safe. */
 final class OutputLimits {
   private final long usual;
   private final Set<ProcessId> whole = ConcurrentHashMap.newKeySet();
@@ -21,7 +21,7 @@ final class OutputLimits {
     }
   }
 
-  /** All of this process's output is kept. */
+  /** Removes the limit, so that all output of the task is stored. */
   void lift(ProcessId process) {
     whole.add(process);
   }
@@ -30,7 +30,7 @@ final class OutputLimits {
     processes.forEach(whole::remove);
   }
 
-  /** The most that is kept of each of its streams. */
+  /** Returns the maximum number of bytes stored for each stream of the task. */
   long of(ProcessId process) {
     return whole.contains(process) ? Long.MAX_VALUE : usual;
   }

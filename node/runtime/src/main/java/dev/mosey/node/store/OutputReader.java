@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Puts together what a view of a stream shows. */
+/** Assembles a range of an output stream from its records. */
 final class OutputReader {
   private OutputReader() {}
 
-  /** Up to {@code max} bytes without a hole; behind a hole if {@code from} lies in one. */
+  /**
+   * Reads up to {@code max} contiguous bytes. If {@code from} is in a gap, reading starts after the
+   * gap.
+   */
   static OutputStore.Chunk read(StreamLog log, int attempt, long from, int max) throws IOException {
     StreamLog.View view = log.view(attempt);
     long start = Math.max(0, Math.min(from, view.size()));
@@ -25,7 +28,7 @@ final class OutputReader {
         if (total > 0) {
           break;
         }
-        // What lies between was given up.
+        // The bytes in the gap were discarded.
         start = piece.offset();
         at = start;
       }

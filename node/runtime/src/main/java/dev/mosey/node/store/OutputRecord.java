@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * A record of a segment. Header and body have checksums of their own: a header that is right tells
- * how long the body must be, so that a torn tail (the file ends early) and damage are told apart.
+ * A record in an output segment. The header and body have separate checksums. A valid header gives
+ * the body length, which distinguishes a torn write at the end of the file from corruption.
  *
  * <pre>
  *   magic 2 | kind 1 | home length 1 | incarnation 4 | ordinal 4 | offset 8 | data length 4
@@ -17,9 +17,9 @@ import java.util.zip.CRC32C;
  *   home | job 8 | task 4 | data
  * </pre>
  *
- * @param ordinal place in the history of its stream: compaction changes the order of records in the
- *     segments, and may write one twice
- * @param position of the header in its segment
+ * @param ordinal the sequence number within the stream, needed because compaction can reorder and
+ *     duplicate records
+ * @param position the position of the header in its segment
  */
 record OutputRecord(
     Kind kind,
@@ -37,21 +37,21 @@ record OutputRecord(
   enum Kind {
     /** Bytes at an offset. */
     DATA(1),
-    /** The stream was cut back to the offset. */
+    /** The stream was rewound to the offset for a new attempt. */
     CUT(2),
-    /** What came at the offset and beyond was dropped. */
+    /** Output from the offset onward was dropped because of a size limit. */
     TRUNCATED(3),
-    /** The process was deleted. */
+    /** The task's output was deleted. */
     DELETED(4);
 
-    /** On the disk; never changed. */
+    /** The on-disk code. Must never change. */
     final byte code;
 
     Kind(int code) {
       this.code = (byte) code;
     }
 
-    /** The kind of that code, or null. */
+    /** Returns the kind with this code, or null if there is none. */
     static Kind of(byte code) {
       for (Kind kind : values()) {
         if (kind.code == code) {
@@ -62,7 +62,7 @@ record OutputRecord(
     }
   }
 
-  /** What a header says about the body. */
+  /** A decoded record header. */
   record Header(
       Kind kind,
       int home,
@@ -81,12 +81,12 @@ record OutputRecord(
     return process.home().value().length() + ID_NUMBERS_BYTES;
   }
 
-  /** Bytes of the whole record. */
+  /** Returns the size of the record, including its header. */
   int recordBytes() {
     return HEADER_BYTES + idBytes(process) + length;
   }
 
-  /** The record's bytes, with {@code length} bytes of data from {@code from}. */
+  /** Encodes the record with {@code length} bytes of data, starting at {@code from}. */
   ByteBuffer encode(byte[] data, int from) {
     byte[] home = process.home().value().getBytes(StandardCharsets.US_ASCII);
     ByteBuffer buffer = ByteBuffer.allocate(recordBytes());
@@ -100,7 +100,7 @@ record OutputRecord(
     return buffer.putInt(32, crcOf(buffer.array(), 0, 32));
   }
 
-  /** The header at the buffer's position, or null if it is damaged. */
+  /** Decodes the header at the buffer's position. Returns null if it is corrupt. */
   static Header decodeHeader(ByteBuffer buffer) {
     int at = buffer.position();
     if (buffer.getInt(at + 32) != crcOf(buffer.array(), buffer.arrayOffset() + at, 32)) {
@@ -121,20 +121,20 @@ record OutputRecord(
         buffer.getInt(at + 28));
   }
 
-  /** Whether the body at the buffer's position is the one that was written. */
+  /** True if the body at the buffer's position matches the checksum in the header. */
   static boolean isBodyRight(Header header, ByteBuffer buffer) {
     return bodyCrc(header, buffer) == header.bodyCrc();
   }
 
-  /** The checksum of what is at the buffer's position. */
+  /** Computes the checksum of the body at the buffer's position. */
   static int bodyCrc(Header header, ByteBuffer buffer) {
     return crcOf(buffer.array(), buffer.arrayOffset() + buffer.position(), header.bodyBytes());
   }
 
   /**
-   * The record whose body is at the buffer's position, or null if the body is damaged.
+   * Decodes the body at the buffer's position. Returns null if it is corrupt.
    *
-   * @param homes names seen before, so that one object serves for all records
+   * @param homes interns node names, so that records share one instance
    */
   static OutputRecord decodeBody(
       Header header, ByteBuffer buffer, long position, Map<String, NodeName> homes) {

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What the processes of a home wrote, by process, stream and offset. Nothing is durable before
- * {@link #sync}, which many appends share.
+ * Stores the output of a home's tasks by task, stream and offset. Appends become durable at the
+ * next {@link #sync}.
  *
- * <p>An incarnation that goes on where an earlier one stopped just appends. One that begins further
- * back is announced with {@link #cut}: what lies beyond is no longer part of the stream, but can
- * still be read by its attempt.
+ * <p>An attempt that resumes where the previous one stopped simply appends. An attempt that starts
+ * at an earlier offset first calls {@link #cut}. The bytes beyond that offset leave the stream, but
+ * can still be read by attempt number.
  */
 public interface OutputStore extends AutoCloseable {
   /** Standard output. */
@@ -20,71 +20,74 @@ public interface OutputStore extends AutoCloseable {
   /** Standard error. */
   int STDERR = 2;
 
-  /** At most this many bytes per append. */
+  /** The maximum size of one append. */
   int APPEND_BYTES_MAX = 1 << 20;
 
-  /** What became of an append or a cut. */
+  /** The result of an append or a cut. */
   enum Answer {
-    /** It is written; durable after the next sync. */
+    /** The data was written and is durable after the next sync. */
     STORED,
-    /** It was there already; durable after the next sync. */
+    /** The data was already present and is durable after the next sync. */
     DUPLICATE,
-    /** It begins beyond the end of the stream: bytes before it are missing. Nothing was written. */
+    /** The offset is beyond the end of the stream. Nothing was written. */
     GAP,
-    /** A later incarnation has written or cut. Nothing was written. */
+    /** A later attempt has already appended or cut. Nothing was written. */
     STALE,
-    /** The stream has its full size: what goes beyond was dropped, and that is remembered. */
+    /**
+     * The stream reached its size limit. The excess was dropped and the stream is marked as
+     * truncated.
+     */
     TRUNCATED
   }
 
   /**
-   * A piece of a stream.
+   * A range of bytes read from a stream.
    *
-   * @param from offset of its first byte; beyond the one asked for if what lies between was given
-   *     up
-   * @param bytes empty at the end of the stream
-   * @param size of the stream as read
-   * @param truncated whether more was written than is kept
-   * @param incarnation the latest that appended or cut
+   * @param from the offset of the first byte; greater than the requested offset if the bytes in
+   *     between were discarded
+   * @param bytes the data; empty at the end of the stream
+   * @param size the stream size at the time of the read
+   * @param truncated true if output was dropped because of a size limit
+   * @param incarnation the latest attempt that appended or cut
    */
   record Chunk(long from, byte[] bytes, long size, boolean truncated, int incarnation) {}
 
   /**
-   * A mark in a stream: a new incarnation began at an earlier offset.
+   * Marks that a new attempt rewound the stream.
    *
-   * @param offset where the stream was cut back to
-   * @param sizeBefore how far it had reached, as far as what was cut is still kept
-   * @param incarnation the one that goes on from there
+   * @param offset the offset to which the stream was rewound
+   * @param sizeBefore the previous size, counting only bytes that are still stored
+   * @param incarnation the attempt that continues from the offset
    */
   record Cut(long offset, long sizeBefore, int incarnation) {}
 
   /**
-   * A stream as it is now; of an unknown process: empty, incarnation 0.
+   * The current state of a stream. An unknown task has an empty stream with attempt 0.
    *
-   * @param incarnation the latest that appended or cut
+   * @param incarnation the latest attempt that appended or cut
    */
   record StreamState(long size, int incarnation, boolean truncated, List<Cut> cuts) {}
 
   /**
-   * Adds bytes at an offset. Repeating it changes nothing; a part that is there already is skipped.
+   * Appends bytes at an offset. Idempotent: bytes that are already stored are skipped.
    *
    * @throws StoreException FULL, BROKEN or FAILED; REFUSED beyond {@link #APPEND_BYTES_MAX}
    */
   Answer append(ProcessId process, int incarnation, int stream, long offset, byte[] bytes);
 
   /**
-   * Cuts a stream back to an offset and lets only {@code incarnation} and later ones go on from
-   * there. Repeating it changes nothing.
+   * Rewinds a stream to an offset and rejects further writes by attempts before {@code
+   * incarnation}. Idempotent.
    */
   Answer cut(ProcessId process, int stream, long offset, int incarnation);
 
   /**
-   * Lets the streams of this process grow as long as there is room for any output at all: they are
-   * to be copied to files, and half of a file is none. To be said again after a start.
+   * Exempts a task from the per-stream size limit, because its output will be copied to files and
+   * must be complete. The store's total limit still applies. Must be called again after a restart.
    */
   void keepWhole(ProcessId process);
 
-  /** Returns when all that was appended before is on the disk. Concurrent callers share one. */
+  /** Blocks until all earlier appends are durable. Concurrent callers share one sync. */
   void sync();
 
   /**
@@ -96,38 +99,38 @@ public interface OutputStore extends AutoCloseable {
     return readAttempt(process, Integer.MAX_VALUE, stream, from, max);
   }
 
-  /** Reads the stream as it was when that incarnation ended. */
+  /** Reads the stream as it was when the given attempt ended. */
   default Chunk readAttempt(ProcessId process, int attempt, int stream, long from, int max) {
     return follow(process, attempt, stream, from, Integer.MAX_VALUE, max);
   }
 
   /**
-   * Reads on for one who has read up to {@code from}: from there, or from where the stream was cut
-   * back to meanwhile, if that lies before. Marks that cut nothing off, as moves leave them, change
-   * nothing.
+   * Continues reading at {@code from}, or at an earlier offset if the stream has been rewound since
+   * the last read. Cuts that removed nothing, such as those of migrations, have no effect.
    *
-   * @param attempt as it was when that incarnation ended; {@link Integer#MAX_VALUE}: as it is
-   * @param seen the incarnation of the {@link Chunk} that was read last; {@link Integer#MAX_VALUE}:
-   *     nothing was read yet
+   * @param attempt reads the stream as of the end of this attempt; {@link Integer#MAX_VALUE} for
+   *     the current stream
+   * @param seen the attempt of the last {@link Chunk} read; {@link Integer#MAX_VALUE} for the first
+   *     read
    */
   Chunk follow(ProcessId process, int attempt, int stream, long from, int seen, int max);
 
-  /** The stream's size, incarnation and marks. */
+  /** Returns the stream's size, latest attempt and cuts. */
   StreamState state(ProcessId process, int stream);
 
-  /** Forgets processes; their space is freed by {@link #compact}. */
+  /** Deletes the output of these tasks. {@link #compact} reclaims the space. */
   void delete(Collection<ProcessId> processes);
 
-  /** All that have output here. */
+  /** Returns all tasks with stored output. */
   Set<ProcessId> processes();
 
-  /** Rewrites segments of which little is still wanted; returns the bytes freed. */
+  /** Rewrites segments that contain little live data, and returns the number of bytes freed. */
   long compact();
 
-  /** Bytes on disk. */
+  /** Returns the size on disk. */
   long bytes();
 
-  /** Beyond so many bytes on disk nothing more is kept of any stream. */
+  /** Returns the total size limit, beyond which all new output is dropped. */
   long bytesMax();
 
   @Override

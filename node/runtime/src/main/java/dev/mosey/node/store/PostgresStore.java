@@ -27,13 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The books of one home in a PostgreSQL database. A group of commits is one transaction under the
- * right of this opener: when somebody else has opened the books since, it fails, and nothing of it
- * is written.
+ * Stores the job records of one home in PostgreSQL. Each group of commits is one transaction that
+ * also checks the writer lease, so nothing is written once another node has taken over.
  *
- * <p>While the database is away, or restarts, writes wait and are repeated in their order. That is
- * harmless also when the commit itself was not heard of: they set and delete keys, and nobody else
- * may write between. So a home pauses, and goes on by itself.
+ * <p>While the database is unavailable, writes are retried in order, so the home pauses and resumes
+ * automatically. A retry is safe even if the earlier commit succeeded unnoticed, because puts and
+ * deletes are idempotent and there is no other writer.
  */
 public final class PostgresStore implements BooksStore {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
@@ -43,7 +42,7 @@ public final class PostgresStore implements BooksStore {
   private static final int PAGE_MAX = 512;
   private static final long PAGE_BYTES = 8 << 20;
 
-  /** Rows that one statement deletes at most: how long it takes must not grow with the data. */
+  /** The maximum number of rows deleted per statement, which bounds the statement's duration. */
   static final int SLICE = 64;
 
   private static final int RENEWALS_PER_RIGHT = 4;
@@ -92,8 +91,8 @@ public final class PostgresStore implements BooksStore {
             2, Thread.ofPlatform().name("mosey-store-right-", 0).daemon().factory());
     long every = database.settings().right().toMillis() / RENEWALS_PER_RIGHT;
     repeat(() -> renew(every), every);
-    // By itself: it writes to this node's own disk, which may be slow, and leases hang on the
-    // right.
+    // A separate task, because the observer writes to a possibly slow local disk and must not delay
+    // lease renewal.
     repeat(() -> witness.run(), every);
   }
 
@@ -103,11 +102,12 @@ public final class PostgresStore implements BooksStore {
   }
 
   /**
-   * Opens the books of a home, as soon as the right of whoever had them before has lapsed.
+   * Opens the job records of a home once the previous writer's lease has expired.
    *
-   * @param opener who opens them
-   * @param patience how long to wait for that
-   * @throws StoreException IN_USE if somebody keeps them, or why the database can't be used
+   * @param opener the node that requests the lease
+   * @param patience how long to wait for the lease
+   * @throws StoreException IN_USE if another node keeps the lease, or another kind if the database
+   *     is unusable
    */
   static PostgresStore open(
       SharedDatabase database,
@@ -120,36 +120,44 @@ public final class PostgresStore implements BooksStore {
     return new PostgresStore(database, home, right, settings);
   }
 
-  /** The identity of these books: it stays when another machine opens them. */
+  /**
+   * Returns the identity of the job records, which does not change when another machine opens them.
+   */
   public String storeId() {
     return right.storeId();
   }
 
-  /** The session of the node that bears the home's name: above all before, on any machine. */
+  /**
+   * Returns the home's session number, which is higher than all its earlier sessions on any
+   * machine.
+   */
   long session() {
     return right.session();
   }
 
-  /** Whether the books must be given a new epoch: another machine had them, or a backup. */
+  /**
+   * True if the job records need a new epoch, because they were restored or last opened by another
+   * machine.
+   */
   boolean newEpoch() {
     return right.newEpoch();
   }
 
-  /** Notes that they have it. */
+  /** Records that the new epoch is durable. */
   void epochRaised() {
     right.epochRaised();
   }
 
-  /** When these books were written to last, see {@link WriterLease#written}. */
+  /** Returns the time of the last write; see {@link WriterLease#written}. */
   long written() {
     return right.written();
   }
 
   /**
-   * The database was brought back from a backup: marks books that nobody has open, so that whoever
-   * opens them next knows it.
+   * Marks the unopened job records of other homes as restored from a backup, for their next writer.
    *
-   * @param since a write that was lost; what is written to since the restore is later
+   * @param since the time of a lost write; homes written to since the restore have a later time and
+   *     are not marked
    */
   void othersAreFromBackup(long since) {
     database.repeat(
@@ -169,17 +177,19 @@ public final class PostgresStore implements BooksStore {
         });
   }
 
-  /** Lets somebody look at {@link #written} now and then, and after the last write. */
+  /**
+   * Sets a callback that reads {@link #written}. It runs periodically and after the final write.
+   */
   void witness(Runnable looks) {
     witness = looks;
   }
 
-  /** How often these books have been opened. */
+  /** Returns the fencing token, which counts how often the job records have been opened. */
   public long fence() {
     return right.fence();
   }
 
-  /** The node that asks for these books, or empty. */
+  /** Returns the node that has requested these job records, or an empty string. */
   public String wantedBy() {
     return right.wantedBy();
   }
@@ -209,7 +219,7 @@ public final class PostgresStore implements BooksStore {
     return right.holds() && !writer.broken().isDone();
   }
 
-  /** Without a write for a while the right is renewed for its own sake. */
+  /** Renews the writer lease, unless a recent write has already done so. */
   private void renew(long everyMillis) {
     if (right.leftMillis() > (RENEWALS_PER_RIGHT - 1) * everyMillis || writer.broken().isDone()) {
       return;
@@ -237,7 +247,7 @@ public final class PostgresStore implements BooksStore {
   private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {
-      // Whether its disk has room is known to the database only: it says so, and is asked again.
+      // Only the database knows its free space. If it reports a full disk, the write is retried.
     }
 
     @Override
@@ -296,7 +306,7 @@ public final class PostgresStore implements BooksStore {
     statement.setBytes(4, to);
   }
 
-  /** Operations in their order, those of one form that follow each other in one round trip. */
+  /** Executes operations in order, sending consecutive ones with the same SQL as one JDBC batch. */
   private final class Batches implements AutoCloseable {
     private final Connection connection;
     private PreparedStatement statement;
@@ -387,7 +397,7 @@ public final class PostgresStore implements BooksStore {
         return;
       }
       byte[] last = page.getLast().key;
-      // The smallest key after it.
+      // Appending a zero byte gives the next possible key.
       next = Arrays.copyOf(last, last.length + 1);
       limit = grown(limit, page);
     }
@@ -411,14 +421,17 @@ public final class PostgresStore implements BooksStore {
     }
   }
 
-  /** What follows is taken to be as large as what has come: a page must fit into memory. */
+  /** Sizes the next page from the average row size of this one, to bound memory use. */
   private static int grown(int limit, List<Entry> page) {
     long bytes = page.stream().mapToLong(entry -> entry.value.length).sum();
     long fitting = PAGE_BYTES * page.size() / Math.max(1, bytes);
     return (int) Math.clamp(fitting, 1, Math.min(PAGE_MAX, (long) limit * PAGE_GROWTH));
   }
 
-  /** Complete pages, so that a page can be read again when its connection breaks. */
+  /**
+   * Reads a whole page before any row is visited, so that the read can be retried after a
+   * connection failure.
+   */
   private List<Entry> page(Family family, byte[] from, byte[] to, String order, int limit) {
     return reading(
         connection -> {

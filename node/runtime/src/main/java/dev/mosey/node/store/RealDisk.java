@@ -11,8 +11,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The machine's file systems. Files are {@link RandomAccessFile}s and not channels: an interrupt
- * closes a channel under all threads that use it.
+ * Accesses the local file systems. It uses {@link RandomAccessFile} instead of channels, because an
+ * interrupt closes a channel for all threads that share it.
  */
 enum RealDisk implements Disk {
   INSTANCE;
@@ -25,7 +25,7 @@ enum RealDisk implements Disk {
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    // RandomAccessFile would create it.
+    // RandomAccessFile would create a missing file.
     if (!Files.exists(file)) {
       throw new IOException("no such file");
     }
@@ -56,7 +56,10 @@ enum RealDisk implements Disk {
     }
   }
 
-  /** Only a channel can sync a directory; false if an interrupt closed it before it was done. */
+  /**
+   * Syncs a directory, which requires a channel. Returns false if an interrupt closed the channel
+   * first.
+   */
   private static boolean trySync(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
@@ -108,7 +111,7 @@ enum RealDisk implements Disk {
 
     @Override
     public void sync() throws IOException {
-      // Without the monitor, so that appends go on meanwhile.
+      // Not synchronized, so that appends can continue during the sync.
       file.getFD().sync();
     }
 

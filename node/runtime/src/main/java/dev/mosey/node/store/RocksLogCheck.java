@@ -11,15 +11,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
 /**
- * Reads RocksDB's log files (write-ahead logs and manifests) before RocksDB does, to tell a torn
- * tail from damage. RocksDB takes a record whose length points beyond the end of the file for a
- * torn tail and drops the rest in silence; one changed bit in a length does that too. Here such a
- * record counts as torn only if no shorter length makes its checksum right. One whose rest is zeros
- * (see {@link TornTail}) it takes for damage; such a one is cut off here.
+ * Checks RocksDB's write-ahead logs and manifests before RocksDB opens them, to distinguish torn
+ * writes from corruption.
  *
- * <p>Format: blocks of 32 KiB; in them records of masked CRC32C (4 bytes), length (2), type (1) and
- * payload; the checksum covers type and payload. Source: RocksDB wiki, "Write Ahead Log File
- * Format".
+ * <p>RocksDB treats a record that extends past the end of the file as torn and silently drops the
+ * rest, but a flipped bit in the length looks the same. This class accepts such a record as torn
+ * only if no shorter length matches its checksum. Conversely, RocksDB treats a zero-filled tail
+ * (see {@link TornTail}) as corruption, so this class truncates it.
+ *
+ * <p>A file consists of 32 KiB blocks. Each record has a masked CRC32C (4 bytes), length (2), type
+ * (1) and payload; the checksum covers type and payload. Source: RocksDB wiki, "Write Ahead Log
+ * File Format".
  */
 final class RocksLogCheck {
   private static final int BLOCK_BYTES = 32 * 1024;
@@ -54,8 +56,8 @@ final class RocksLogCheck {
   /**
    * Checks one file.
    *
-   * @return how much of it RocksDB can read
-   * @throws StoreException CORRUPT, with file and offset; a torn tail is in order
+   * @return the length of the prefix that RocksDB can read
+   * @throws StoreException CORRUPT, with file and offset; a torn tail is not an error
    */
   static long check(Path file) throws IOException {
     byte[] content = Files.readAllBytes(file);
@@ -73,7 +75,7 @@ final class RocksLogCheck {
       if (content.length - at < HEADER_BYTES || zerosFrom <= at) {
         return content.length;
       }
-      // No record holds nothing but zeros: not even its header was written whole.
+      // No payload consists only of zeros, so the write was torn within the header.
       if (zerosFrom <= at + HEADER_BYTES) {
         return at;
       }
@@ -115,7 +117,7 @@ final class RocksLogCheck {
     return Integer.rotateLeft(masked - MASK_DELTA, 15);
   }
 
-  /** Written only into recycled logs, which are switched off. */
+  /** These record types occur only in recycled logs, which are disabled. */
   private static boolean isRecyclable(int type) {
     return type >= 5 && type <= 8 || type == 11;
   }

@@ -35,10 +35,10 @@ final class RocksOptions implements AutoCloseable {
             .setCreateIfMissing(true)
             .setCreateMissingColumnFamilies(true)
             .setParanoidChecks(true)
-            // The default ends the recovery at the first damaged record without a word.
+            // The default mode silently stops recovery at the first corrupt record.
             .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
             .setMaxOpenFiles(settings.openFilesMax())
-            // What is not synced stays in this process, and is lost with it as with the machine.
+            // Keep unsynced data in the process, so that a crash loses it as a power failure would.
             .setManualWalFlush(!settings.synced())
             .setMaxTotalWalSize(settings.logBytesMax())
             .setMaxBackgroundJobs(2)

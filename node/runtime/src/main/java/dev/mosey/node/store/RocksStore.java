@@ -30,10 +30,10 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * The embedded store: RocksDB with one writer. A commit's future completes after its sync to disk,
- * and many commits share one sync. Every value carries a CRC32C of its own beside RocksDB's.
+ * The embedded store: RocksDB with a single writer and group commit. A commit's future completes
+ * after the sync. Each value has its own CRC32C in addition to RocksDB's checksums.
  *
- * <p>Futures complete on the writer thread: what hangs on them must be short or asynchronous.
+ * <p>Futures complete on the writer thread, so callbacks must be short or asynchronous.
  */
 public final class RocksStore implements BooksStore {
   private final Path directory;
@@ -46,7 +46,10 @@ public final class RocksStore implements BooksStore {
   private final GroupCommitWriter writer;
   private final ExecutorService readers;
 
-  /** Reads share it; close takes it alone, since a read on a closed database ends the JVM. */
+  /**
+   * Reads hold the read lock and close holds the write lock, because reading a closed database
+   * crashes the JVM.
+   */
   private final ReentrantReadWriteLock openness = new ReentrantReadWriteLock();
 
   private boolean closed;
@@ -73,10 +76,10 @@ public final class RocksStore implements BooksStore {
   }
 
   /**
-   * Opens or creates the store of a data directory. To be called before an actor system is made, so
-   * that a damaged or locked store ends the start with one line.
+   * Opens or creates the store of a data directory. Call before creating the actor system, so that
+   * a corrupt or locked store aborts startup with a one-line error.
    *
-   * @throws StoreException CORRUPT with file and place, FULL, IN_USE or FAILED
+   * @throws StoreException CORRUPT with file and offset, FULL, IN_USE or FAILED
    */
   public static RocksStore open(DataDirectory directory, StoreSettings.Books settings) {
     return open(directory.books(), settings, directory.space(), false);
@@ -172,7 +175,8 @@ public final class RocksStore implements BooksStore {
             while (iterator.isValid() && visitor.test(iterator.key(), iterator.value())) {
               step.on(iterator);
             }
-            // A damaged block makes the iterator invalid: without this it would look like the end.
+            // A corrupt block invalidates the iterator, which would otherwise look like the end of
+            // the data.
             iterator.status();
             return null;
           } catch (RocksDBException e) {
@@ -186,13 +190,13 @@ public final class RocksStore implements BooksStore {
     return barrier().thenApplyAsync(nothing -> read.get(), readers);
   }
 
-  /** Nobody else can open the directory. */
+  /** Always true, because the directory lock excludes other writers. */
   @Override
   public boolean holdsRight() {
     return true;
   }
 
-  /** Moves what is in memory to tables. */
+  /** Flushes the memtables to table files. */
   void flush() {
     whileOpen(
         () -> {
@@ -218,7 +222,7 @@ public final class RocksStore implements BooksStore {
         });
   }
 
-  /** Syncs of the log so far; 0 unless opened for counting. */
+  /** Returns the number of write-ahead log syncs, or 0 if statistics are disabled. */
   long syncs() {
     return options.statistics() == null
         ? 0
@@ -238,7 +242,7 @@ public final class RocksStore implements BooksStore {
     }
   }
 
-  /** What the writer thread does. */
+  /** Writes groups of commits on the writer thread. */
   private final class Sink implements GroupCommitWriter.Sink {
     @Override
     public void admit(long bytes) {

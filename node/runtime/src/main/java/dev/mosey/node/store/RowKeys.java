@@ -5,13 +5,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * Keys of the form name, 0x00, number (8 bytes, big endian, not negative): all numbers of one name
- * lie together and in order, so that a replay is one seek.
+ * Builds keys that consist of a name, a zero byte and a non-negative big-endian long. The keys of
+ * one name are contiguous and ordered, so a replay needs only one seek.
  */
 public final class RowKeys {
   private RowKeys() {}
 
-  /** A name as the beginning of keys; it ends with 0x00 and must not contain it. */
+  /**
+   * Returns the key prefix for a name, terminated by a zero byte. The name must not contain one.
+   */
   public static byte[] prefix(String name) {
     if (name.isEmpty() || name.indexOf('\0') >= 0) {
       throw new IllegalArgumentException("invalid key prefix: '" + name.replace('\0', '?') + "'");
@@ -19,24 +21,27 @@ public final class RowKeys {
     return (name + '\0').getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The key of that number below the prefix. */
+  /** Returns the key for a number under the prefix. */
   public static byte[] numbered(byte[] prefix, long number) {
     return ByteBuffer.allocate(prefix.length + Long.BYTES).put(prefix).putLong(number).array();
   }
 
-  /** The first key after all numbers of the prefix. */
+  /** Returns the exclusive upper bound of all keys with the prefix. */
   public static byte[] after(byte[] prefix) {
     byte[] end = prefix.clone();
     end[end.length - 1]++;
     return end;
   }
 
-  /** The number at the end of a key. */
+  /** Returns the number at the end of a key. */
   public static long number(byte[] key) {
     return ByteBuffer.wrap(key, key.length - Long.BYTES, Long.BYTES).getLong();
   }
 
-  /** For messages: {@code home-alpha #17}, or hexadecimal if it is no such key. */
+  /**
+   * Formats a key for messages, as in {@code home-alpha #17}, or in hexadecimal if it has another
+   * form.
+   */
   static String describe(byte[] key) {
     int zero = key.length - Long.BYTES - 1;
     if (zero > 0 && key[zero] == 0) {

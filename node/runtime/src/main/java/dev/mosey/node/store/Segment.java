@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * One file of output records, only ever appended to. When it is full and synced it gets a sidecar
- * with its index, so that the next open need not read it. Guarded by its store's lock.
+ * An append-only file of output records. Once full and synced, a segment gets a sidecar index file,
+ * so that it need not be scanned on open. Guarded by the store's lock.
  */
 final class Segment implements Closeable {
   private static final byte[] FILE_HEADER = {'M', 'O', 'S', 'E', 'Y', 'O', 'U', 'T', 0, 0, 0, 1};
@@ -51,7 +51,7 @@ final class Segment implements Closeable {
     return directory.resolve("%08d.index".formatted(number));
   }
 
-  /** Numbers of the segments; sidecars without one are left over from a deletion. */
+  /** Returns the segment numbers in order, and removes sidecars left over from deleted segments. */
   static List<Integer> numbers(Disk disk, Path directory) throws IOException {
     List<Integer> numbers = new ArrayList<>();
     Set<String> names = Set.copyOf(disk.list(directory));
@@ -77,10 +77,10 @@ final class Segment implements Closeable {
   }
 
   /**
-   * Opens an existing segment and reports its records.
+   * Opens an existing segment and passes its records to the consumer. A torn tail of an unindexed
+   * segment is truncated, because it was never acknowledged.
    *
-   * @throws StoreException CORRUPT with file and offset; a torn tail of a segment that was never
-   *     completed is cut off, since nothing in it was acknowledged
+   * @throws StoreException CORRUPT with file and offset
    */
   static Segment open(Disk disk, Path directory, int number, Consumer<OutputRecord> records)
       throws IOException {
@@ -132,7 +132,7 @@ final class Segment implements Closeable {
     liveBytes += bytes;
   }
 
-  /** No more appends: the next sync writes the sidecar. */
+  /** Marks the segment as closed for appends. The next sync writes the sidecar. */
   void markFull() {
     full = true;
   }
@@ -149,7 +149,10 @@ final class Segment implements Closeable {
     return syncedSize < size || full && !indexed;
   }
 
-  /** Appends; after a failure the next append first removes what was written in part. */
+  /**
+   * Appends a record and returns its position. After a failure, the next append first removes the
+   * partial write.
+   */
   long append(ByteBuffer record) throws IOException {
     long position = size;
     int bytes = record.remaining();
@@ -163,7 +166,7 @@ final class Segment implements Closeable {
     return position;
   }
 
-  /** Syncs what was written up to {@code upTo}; without the store's lock. */
+  /** Syncs the file. Called without the store's lock. */
   void sync() throws IOException {
     file.sync();
   }
@@ -214,7 +217,8 @@ final class Segment implements Closeable {
   }
 
   /**
-   * The records from the sidecar, or null: there is none, or it is damaged and can be made again.
+   * Returns the records from the sidecar, or null if there is no sidecar. Scans the segment if the
+   * sidecar is corrupt.
    */
   private List<OutputRecord> readSidecar() throws IOException {
     byte[] content;
@@ -246,7 +250,7 @@ final class Segment implements Closeable {
     return records;
   }
 
-  /** A segment that was completed has no torn tail: an early end is damage. */
+  /** Scans a segment that was fully synced, in which an incomplete last record means corruption. */
   private List<OutputRecord> scanComplete() throws IOException {
     List<OutputRecord> records = new ArrayList<>();
     long end = scan(records::add);
@@ -275,7 +279,7 @@ final class Segment implements Closeable {
         in.readLong());
   }
 
-  /** Reports all records; returns where the last whole one ends. */
+  /** Passes all records to the consumer and returns the end position of the last complete one. */
   long scan(Consumer<OutputRecord> records) throws IOException {
     Window window = new Window();
     ByteBuffer head = window.at(0, FILE_HEADER.length);
@@ -290,7 +294,7 @@ final class Segment implements Closeable {
       OutputRecord.Header header =
           OutputRecord.decodeHeader(window.at(at, OutputRecord.HEADER_BYTES));
       if (header == null) {
-        // No record's body begins with a zero: not even the header was written whole.
+        // No body starts with a zero byte, so the write was torn within the header.
         if (zerosFrom(window) <= at + OutputRecord.HEADER_BYTES) {
           return at;
         }
@@ -317,7 +321,7 @@ final class Segment implements Closeable {
     return at;
   }
 
-  /** Where the zeros begin with which the file ends; a power cut may leave such a tail. */
+  /** Returns the position of the file's trailing zeros, which a power failure can leave. */
   private long zerosFrom(Window window) throws IOException {
     for (long end = size; end > 0; ) {
       int count = (int) Math.min(end, WINDOW_BYTES);
@@ -337,7 +341,7 @@ final class Segment implements Closeable {
         file.path().toString(), "invalid " + what + " at byte " + at, null);
   }
 
-  /** The data of the record at a position, checked. */
+  /** Reads and verifies the data of the record at the given position. */
   byte[] readData(long position) throws IOException {
     OutputRecord.Header header = headerAt(position);
     ByteBuffer body = ByteBuffer.allocate(header.bodyBytes());
@@ -373,12 +377,15 @@ final class Segment implements Closeable {
     file.close();
   }
 
-  /** A buffer that moves over the file, so that a scan needs few reads. */
+  /** A sliding read buffer that reduces the number of reads during a scan. */
   private final class Window {
     private ByteBuffer buffer = ByteBuffer.allocate(WINDOW_BYTES).limit(0);
     private long start;
 
-    /** A buffer whose position is at that byte of the file, with {@code count} bytes after it. */
+    /**
+     * Returns the buffer, positioned at the given file position with at least {@code count} bytes
+     * remaining.
+     */
     ByteBuffer at(long position, int count) throws IOException {
       if (position < start || position + count > start + buffer.limit()) {
         if (count > buffer.capacity()) {

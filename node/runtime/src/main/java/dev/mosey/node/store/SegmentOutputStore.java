@@ -17,11 +17,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Output in segments shared by all processes: one write per append, no file per process. The index
- * is in memory; at an open it comes from the sidecars of full segments and from a scan of the rest.
+ * Stores output in segment files that all tasks share, so an append is one write and no per-task
+ * files are needed. The in-memory index is rebuilt on open from the sidecars of full segments and
+ * by scanning the others.
  */
 public final class SegmentOutputStore implements OutputStore {
-  /** With more than half of the room taken, what is dead of it is worth the copying. */
+  /** The live fraction below which a segment is compacted once the store is half full. */
   private static final double COMPACT_CROWDED = 0.9;
 
   private static final byte[] NOTHING = {};
@@ -40,15 +41,15 @@ public final class SegmentOutputStore implements OutputStore {
   private final AtomicBoolean directoryChanged = new AtomicBoolean(true);
   private StoreException broken;
 
-  /** Guards all of the above; reads of segments share it. */
+  /** Guards the fields above. Segment reads hold the read lock. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
-  /** Held during a sync; taken before {@link #lock}. */
+  /** Held during a sync. Acquire before {@link #lock}. */
   private final Object syncing = new Object();
 
   private long synced;
 
-  /** Held by a compaction, and by a backup all along; taken before {@link #syncing}. */
+  /** Held during a compaction and for the whole of a backup. Acquire before {@link #syncing}. */
   private final Object deletion = new Object();
 
   private SegmentOutputStore(
@@ -61,7 +62,7 @@ public final class SegmentOutputStore implements OutputStore {
   }
 
   /**
-   * Opens or creates the output of a data directory.
+   * Opens or creates the output store of a data directory.
    *
    * @throws StoreException CORRUPT with file and offset, FULL or FAILED
    */
@@ -150,7 +151,7 @@ public final class SegmentOutputStore implements OutputStore {
     return streams[stream - 1];
   }
 
-  /** The log, or an empty one that is not kept. */
+  /** Returns the stream's log, or a temporary empty one if the stream is unknown. */
   private StreamLog peek(ProcessId process, int stream) {
     OutputLimits.check(stream);
     StreamLog[] streams = logs.get(process);
@@ -230,7 +231,7 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  /** Appends a record and adds it to the index. With the write lock. */
+  /** Appends a record and adds it to the index. Requires the write lock. */
   private void write(
       OutputRecord.Kind kind,
       ProcessId process,
@@ -253,7 +254,7 @@ public final class SegmentOutputStore implements OutputStore {
     active.addLive(record.recordBytes());
   }
 
-  /** With the write lock. */
+  /** Requires the write lock. */
   private long appendRaw(ByteBuffer record) {
     if (broken != null) {
       throw broken;
@@ -288,7 +289,7 @@ public final class SegmentOutputStore implements OutputStore {
   public void sync() {
     long wanted = whileReading(() -> written);
     synchronized (syncing) {
-      // Everything is synced at least once after an open: a crash may have left unsynced bytes.
+      // Sync at least once after opening, because a crash may have left unsynced bytes.
       if (synced >= wanted && !anyNeedsSync()) {
         return;
       }
@@ -343,7 +344,7 @@ public final class SegmentOutputStore implements OutputStore {
     return written;
   }
 
-  /** A failed sync is not repeated: what it lost can't be found out. */
+  /** Stops the store after a failed sync, because a retry cannot reveal what was lost. */
   private StoreException broken(Exception cause) {
     return whileWriting(
         () ->
@@ -457,13 +458,16 @@ public final class SegmentOutputStore implements OutputStore {
                 .toList());
   }
 
-  /** Copies what is wanted, makes it durable, then deletes. A crash between leaves it twice. */
+  /**
+   * Copies and syncs the live records, then deletes the segment. A crash in between leaves harmless
+   * duplicates.
+   */
   private long compact(Segment segment) {
     long before;
     lock.writeLock().lock();
     try {
       before = bytes;
-      // Deletions are needed only as long as an older segment may hold what they delete.
+      // Tombstones are needed only while an older segment may hold the deleted records.
       boolean oldest = segments.firstKey() == segment.number();
       segment.scan(record -> copyIfWanted(record, segment, !oldest));
     } catch (IOException e) {
@@ -526,7 +530,7 @@ public final class SegmentOutputStore implements OutputStore {
     }
   }
 
-  /** Copies the segments as they are now into a directory that does not exist yet. */
+  /** Copies the current segments into a directory that does not exist yet. */
   void copyTo(Path target) throws IOException {
     Files.createDirectories(target);
     sync();
@@ -538,7 +542,7 @@ public final class SegmentOutputStore implements OutputStore {
       Path copy = Segment.fileOf(target, each.segment.number());
       Files.copy(each.segment.path(), copy);
       try (Disk.DiskFile file = disk.open(copy)) {
-        // The copy may have caught a record that was being written.
+        // The copy may end with a partially written record.
         file.truncate(each.size);
       }
       Path sidecar = Segment.sidecarOf(directory, each.segment.number());

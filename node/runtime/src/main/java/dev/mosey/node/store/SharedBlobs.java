@@ -25,16 +25,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * The blobs of a home in its shared store, with the node's own files as a cache before them: in
- * pieces, and with a mark that is written last. What {@link #has} is in the shared store.
+ * Stores a home's blobs in the shared store, using the node's local blobs as a cache. A blob is
+ * written in chunks, followed by a completion marker. {@link #has} reports only blobs in the shared
+ * store.
  */
 final class SharedBlobs implements BlobStore {
   private static final int PIECE_BYTES = 256 * 1024;
 
-  /** Of one blob, what is deleted in one commit: others wait for it. */
+  /** The maximum number of bytes deleted per commit, because other commits wait meanwhile. */
   private static final long DELETED_BYTES = 64 << 20;
 
-  /** Pieces of one blob that may wait for the store at once. */
+  /** The maximum number of uncommitted chunks per upload. */
   private static final int PIECES_WAITING_MAX = 16;
 
   private static final byte[] MARKS = RowKeys.prefix("blob");
@@ -48,13 +49,15 @@ final class SharedBlobs implements BlobStore {
   private final Map<String, Kept> kept = new ConcurrentHashMap<>();
   private final AtomicLong bytes = new AtomicLong();
 
-  /** Blobs whose pieces are being deleted: the same is put again only afterwards. */
+  /** Deletions in progress. An upload of the same blob waits for its deletion to finish. */
   private final Map<String, CompletableFuture<Void>> leaving = new ConcurrentHashMap<>();
 
-  /** Held while a mark is set or deleted, so that both reach the store in the order of the map. */
+  /**
+   * Held while a marker is written or deleted, so that the store and the index see the same order.
+   */
   private final Object marking = new Object();
 
-  /** Finds what is there, and deletes what was put in part only. */
+  /** Loads the index and deletes incomplete blobs. */
   SharedBlobs(FileBlobStore cache, BooksStore store, StoreSettings.Blobs settings) {
     this.cache = cache;
     this.store = store;
@@ -83,7 +86,7 @@ final class SharedBlobs implements BlobStore {
     }
   }
 
-  /** Whether a key of the family META is one of these marks. */
+  /** True if a key in the META family is a blob marker. */
   static boolean isMark(byte[] key) {
     return StoreConversion.startsWith(key, MARKS) || StoreConversion.startsWith(key, INCOMING);
   }
@@ -97,7 +100,7 @@ final class SharedBlobs implements BlobStore {
     return ByteBuffer.allocate(prefix.length + ascii.length).put(prefix).put(ascii).array();
   }
 
-  /** From the end, so that what is left is found again after a crash. */
+  /** Deletes from the last chunk backwards, so that the remainder can be found after a crash. */
   private void deletePieces(String name) {
     byte[] prefix = RowKeys.prefix(name);
     long[] last = new long[] {-1};
@@ -164,7 +167,7 @@ final class SharedBlobs implements BlobStore {
     return blob;
   }
 
-  /** Spares it from sweeps that have begun; whether it is there. */
+  /** Protects the blob from sweeps in progress. Returns true if the blob exists. */
   private boolean touch(String name) {
     return kept.computeIfPresent(name, (any, found) -> new Kept(found.size, cache.generation()))
         != null;
@@ -229,7 +232,7 @@ final class SharedBlobs implements BlobStore {
     return found == null ? OptionalLong.empty() : OptionalLong.of(found.size());
   }
 
-  /** Brings it from the shared store if it is not among this node's files. */
+  /** Downloads the blob from the shared store if it is not cached. */
   @Override
   public Path path(String sha256) {
     if (!cache.has(sha256) && has(sha256)) {
@@ -269,7 +272,7 @@ final class SharedBlobs implements BlobStore {
     return cache.open(sha256);
   }
 
-  /** A damaged copy among this node's files is brought anew. */
+  /** Downloads the blob again if the cached copy is corrupt. */
   @Override
   public void verify(String sha256) {
     path(sha256);
@@ -289,7 +292,10 @@ final class SharedBlobs implements BlobStore {
     return deleteUpTo(sha256, Long.MAX_VALUE) > 0;
   }
 
-  /** First the mark, then the pieces, which a start after a crash finds by another mark. */
+  /**
+   * Marks the blob as incomplete before deleting its chunks, so that startup finishes the deletion
+   * after a crash.
+   */
   private long deleteUpTo(String name, long upTo) {
     CompletableFuture<Void> unmarked;
     CompletableFuture<Void> gone = new CompletableFuture<>();
@@ -326,7 +332,7 @@ final class SharedBlobs implements BlobStore {
     return cache.generation();
   }
 
-  /** The node's files are swept with it: what is needed again is brought again. */
+  /** Also sweeps the cache, which is refilled on demand. */
   @Override
   public long sweep(Set<String> keep, long upTo) {
     long freed = 0;
@@ -358,11 +364,14 @@ final class SharedBlobs implements BlobStore {
     return Math.max((double) bytes.get() / bytesMax, cache.usedFraction());
   }
 
-  /** Nothing is held open. */
+  /** Does nothing, because this class keeps no resources open. */
   @Override
   public void close() {}
 
-  /** What guests work with: their own blobs stay on this node, the home's are brought to it. */
+  /**
+   * Returns the view for guests, which writes only locally and downloads the home's blobs on
+   * demand.
+   */
   BlobStore ofGuests() {
     return new OfGuests();
   }
@@ -466,7 +475,7 @@ final class SharedBlobs implements BlobStore {
     }
   }
 
-  /** The bytes of a blob, piece by piece. */
+  /** Reads a blob from the shared store, one chunk at a time. */
   private final class Pieces extends InputStream {
     private final byte[] prefix;
     private ByteBuffer piece = ByteBuffer.allocate(0);

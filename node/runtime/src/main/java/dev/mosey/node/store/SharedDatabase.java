@@ -12,33 +12,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A pool of connections to the PostgreSQL database that several nodes keep their books in, with its
- * tables.
+ * Manages the connection pool and tables of the PostgreSQL database in which nodes store their job
+ * records.
  *
  * <pre>
- *   mosey_home   one row per home: who has opened its books, how often they were opened (the
- *                fence), and until when that opener's right lasts without a sign of life
+ *   mosey_home   one row per home: the lease holder, the fencing token and the lease expiry
  *   mosey_entry  keys and values of all homes
  * </pre>
  */
 final class SharedDatabase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SharedDatabase.class);
 
-  /** Classes of SQL states that a repetition does not mend: our fault, or the operator's. */
+  /** SQLSTATE classes that indicate a bug or misconfiguration, which a retry cannot fix. */
   private static final Set<String> LASTING = Set.of("0A", "22", "23", "3D", "3F", "42");
 
   private static final Set<String> LOGIN = Set.of("28");
   private static final long PAUSE_MILLIS_MIN = 50;
   private static final long PAUSE_MILLIS_MAX = 2_000;
 
-  /** One lock for all nodes while the tables are made. */
+  /** The advisory lock that serializes table creation across nodes. */
   private static final long SCHEMA_LOCK = 0x6d6f736579L;
 
   private final SharedSettings settings;
   private final HikariDataSource pool;
   private volatile boolean opening = true;
 
-  /** What is done with a connection. */
+  /** An operation on a pooled connection. */
   interface Work<T> {
     T with(Connection connection) throws SQLException;
   }
@@ -49,10 +48,10 @@ final class SharedDatabase implements AutoCloseable {
   }
 
   /**
-   * Connects, and makes the tables if they are not there.
+   * Connects and creates any missing tables.
    *
-   * @throws StoreException UNSUITABLE if the database is not there, lets nobody in or does not
-   *     sync; FAILED if it did not answer in time
+   * @throws StoreException UNSUITABLE if the database does not exist, rejects the login or is not
+   *     crash-safe; FAILED if it does not respond in time
    */
   static SharedDatabase open(SharedSettings settings) {
     SharedDatabase database = new SharedDatabase(settings, new HikariDataSource(config(settings)));
@@ -84,20 +83,21 @@ final class SharedDatabase implements AutoCloseable {
     config.setConnectionTimeout(Math.max(250, settings.connectPatience().toMillis()));
     config.setValidationTimeout(Math.max(250, settings.connectPatience().toMillis()));
     config.setAutoCommit(false);
-    // Else the pool asks its first connection, and is of no use for good if that one breaks.
+    // Otherwise the pool queries its first connection, and fails permanently if that connection
+    // breaks.
     config.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
-    // The database may be away when the node starts: waiting for it is not the pool's.
+    // The database may be down at startup. The retry loop handles that, not the pool.
     config.setInitializationFailTimeout(-1);
     config.setJdbcUrl(urlOf(settings));
     config.setConnectionInitSql(sessionOf(settings));
-    // Committed: else the first transaction that is rolled back takes it away.
+    // Commits the init SQL, which the first rollback would otherwise undo.
     config.setIsolateInternalQueries(true);
     return config;
   }
 
   /**
-   * With our options last: the driver prefers what the address says to all other properties, and of
-   * two values there the later one.
+   * Appends the required options to the URL. The driver prefers URL options to properties, and the
+   * last value wins.
    */
   private static String urlOf(SharedSettings settings) {
     String connect = seconds(settings.connectPatience().toMillis());
@@ -112,8 +112,8 @@ final class SharedDatabase implements AutoCloseable {
   }
 
   /**
-   * What holds for every connection, whatever the address, the role and the database say. Not given
-   * as options of the start, which PgBouncer refuses or drops.
+   * Returns the SQL that overrides URL, role and database defaults on each connection. Startup
+   * options cannot be used, because PgBouncer rejects or drops them.
    */
   private static String sessionOf(SharedSettings settings) {
     long right = settings.right().toMillis();
@@ -122,7 +122,7 @@ final class SharedDatabase implements AutoCloseable {
                 settings.schema(),
                 settings.statementPatience().toMillis(),
                 Math.max(1000, right / 2))
-        // A frozen opener must not keep the row of its home locked.
+        // A hung writer must not keep its home's row locked.
         + " set idle_in_transaction_session_timeout = %d;".formatted(right)
         // Stronger settings, which wait for replicas, are left as they are.
         + " select set_config('synchronous_commit', 'on', false)"
@@ -162,7 +162,7 @@ final class SharedDatabase implements AutoCloseable {
           return;
         }
       }
-      // "if not exists" asks for the right to create one also where it exists.
+      // "if not exists" requires the CREATE privilege even if the schema exists.
       try (ResultSet found =
           statement.executeQuery(
               "select from pg_namespace where nspname = '" + settings.schema() + "'")) {
@@ -184,7 +184,7 @@ final class SharedDatabase implements AutoCloseable {
             right_until timestamptz not null)
             with (fillfactor = 50)
           """);
-      // The newest column: where it is, all is there.
+      // This is the newest column, so its presence shows that the schema is complete.
       statement.execute(
           "alter table mosey_home add column if not exists written bigint not null default 0");
       statement.execute(
@@ -196,13 +196,13 @@ final class SharedDatabase implements AutoCloseable {
             value bytea not null,
             primary key (home, family, key))
           """);
-      // Images and output are compressed already, or not worth the time of the one writer.
+      // Disable compression: values are already compressed or not worth delaying the single writer.
       statement.execute("alter table mosey_entry alter column value set storage external");
       connection.commit();
     }
   }
 
-  /** For messages. */
+  /** Returns the URL without options, for messages. */
   String name() {
     return settings.url().replaceFirst("\\?.*", "");
   }
@@ -211,23 +211,23 @@ final class SharedDatabase implements AutoCloseable {
     return settings;
   }
 
-  /** Once; the connection goes back to the pool, rolled back if the work did not commit. */
+  /** Runs the work once. The transaction is rolled back unless the work commits it. */
   <T> T once(Work<T> work) throws SQLException {
     try (Connection connection = pool.getConnection()) {
       return work.with(connection);
     }
   }
 
-  /** Whether to go on trying. */
+  /** Decides whether to keep retrying. */
   interface Patience {
     boolean lasts();
   }
 
   /**
-   * Repeats until it succeeds, while the database can't be reached or asks to try again. So the
-   * work must be one that may be repeated, also when its commit was not heard of.
+   * Runs the work and retries after transient errors. The work must be idempotent, because a commit
+   * can succeed without being acknowledged.
    *
-   * @throws StoreException as soon as a repetition would not help, or when the patience has ended
+   * @throws StoreException after a permanent error, or when the retry condition becomes false
    */
   <T> T repeat(String what, Patience patience, Work<T> work) {
     long pause = PAUSE_MILLIS_MIN;
@@ -271,7 +271,7 @@ final class SharedDatabase implements AutoCloseable {
     return "";
   }
 
-  /** One line, with what to do. */
+  /** Converts an SQL error to a one-line message with a hint. */
   StoreException explain(SQLException e) {
     if (LOGIN.contains(stateClass(e)) || stateClass(e).equals("3D")) {
       return new StoreException(

@@ -9,21 +9,21 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Where a home's books are. Defaults, units and advice: {@code mosd.store} in {@code
- * store-reference.conf}.
+ * Selects and configures the store for a home's job records. For defaults and units, see {@code
+ * mosd.store} in {@code store-reference.conf}.
  *
- * @param shared whether they are in a database; the rest counts only then
- * @param url of the database, {@code jdbc:postgresql://HOST:PORT/NAME}
- * @param user to log in as
- * @param password empty for none
- * @param schema of the tables; made when it is not there
- * @param connections at most, to the database
- * @param connectPatience for one connection to be made
- * @param statementPatience for one statement, after which its connection is given up
- * @param openPatience how long a start waits for a database that does not answer
- * @param right how long an opener keeps the books without a sign of life
- * @param takeoverAfter how long after that books are left alone before another node opens them;
- *     zero for ever
+ * @param shared true if the job records are in a database, which the other components describe
+ * @param url the database URL, {@code jdbc:postgresql://HOST:PORT/NAME}
+ * @param user the database user
+ * @param password the password, or empty for none
+ * @param schema the schema of the tables; created if missing
+ * @param connections the maximum number of connections
+ * @param connectPatience the timeout for establishing a connection
+ * @param statementPatience the timeout for one statement
+ * @param openPatience how long startup waits for an unavailable database
+ * @param right the duration of the writer lease
+ * @param takeoverAfter the delay between lease expiry and takeover by another node; zero disables
+ *     takeover
  */
 public record SharedSettings(
     boolean shared,
@@ -37,7 +37,7 @@ public record SharedSettings(
     Duration openPatience,
     Duration right,
     Duration takeoverAfter) {
-  /** Everything on the node's own disk. */
+  /** The settings for a node that stores everything on its local disk. */
   public static final SharedSettings NONE =
       new SharedSettings(
           false,
@@ -52,13 +52,13 @@ public record SharedSettings(
           Duration.ZERO,
           Duration.ZERO);
 
-  /** In the data directory. */
+  /** The store kind for job records in the data directory. */
   public static final String EMBEDDED = "embedded";
 
-  /** In a database. */
+  /** The store kind for job records in a database. */
   public static final String POSTGRESQL = "postgresql";
 
-  /** Reads {@code mosd.store}; everything wrong goes to its problems. */
+  /** Reads {@code mosd.store} and reports invalid values to the section. */
   public static SharedSettings read(ConfigSection store) {
     String kind = store.text("kind");
     if (!kind.equals(EMBEDDED) && !kind.equals(POSTGRESQL)) {
@@ -69,7 +69,7 @@ public record SharedSettings(
     }
     boolean shared = isShared(store);
     ConfigSection section = store.in(POSTGRESQL);
-    // Books are carried to it, and from it, while it is not the store.
+    // Store conversion uses the database even when it is not the configured store.
     boolean used = shared || !section.text("url").isEmpty();
     Duration second = Duration.ofSeconds(1);
     SharedSettings read =
@@ -91,7 +91,7 @@ public record SharedSettings(
     return read;
   }
 
-  /** Whether {@code mosd.store} says that the books are in a database. */
+  /** True if {@code mosd.store} selects the database. */
   public static boolean isShared(ConfigSection store) {
     return store.text("kind").equals(POSTGRESQL);
   }

@@ -14,9 +14,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** The database of a cluster, from which this node opens books: its own, and those of others. */
+/**
+ * Opens job records in the cluster's database, either for this node or as a deputy for another
+ * home.
+ */
 public final class SharedStore implements AutoCloseable {
-  /** The directory of output among the stored files. */
+  /** The virtual directory of the output segments in the database. */
   static final Path OUTPUT = Path.of("output");
 
   private final SharedDatabase database;
@@ -48,9 +51,9 @@ public final class SharedStore implements AutoCloseable {
   /**
    * Connects to the database.
    *
-   * @param cache this node's own blobs
-   * @param deputyBy the node that has started this one as a deputy for a home that is away
-   * @throws StoreException in one line, with a hint
+   * @param cache this node's local blobs
+   * @param deputyBy the node that started this daemon as a deputy for an unreachable home
+   * @throws StoreException if the database is unusable
    */
   static SharedStore open(
       SharedSettings shared,
@@ -64,8 +67,9 @@ public final class SharedStore implements AutoCloseable {
   }
 
   /**
-   * This run of this machine and this directory: its lock shows that an earlier process on it has
-   * ended. A copy of the directory has another path, or lies on another machine.
+   * Identifies a lease holder by host name, boot ID and directory path. If the previous holder has
+   * the same ID, the directory lock proves that its process has exited. A copy of the directory has
+   * a different ID.
    */
   private static String holder(Path directory) {
     try {
@@ -80,10 +84,10 @@ public final class SharedStore implements AutoCloseable {
   }
 
   /**
-   * Opens the books of a home.
+   * Opens the storage of a home.
    *
-   * @param patience how long to wait for who has them
-   * @throws StoreException IN_USE if somebody keeps them
+   * @param patience how long to wait for the writer lease
+   * @throws StoreException IN_USE if another node keeps the lease
    */
   public HomeStore openHome(NodeName home, Duration patience) {
     PostgresStore books = openBooks(home, patience);
@@ -126,9 +130,9 @@ public final class SharedStore implements AutoCloseable {
   }
 
   /**
-   * The homes whose openers have given no sign of life for so long after their right lapsed.
+   * Returns the other homes whose writer lease expired more than the given time ago.
    *
-   * @throws StoreException while the database is away
+   * @throws StoreException if the database is unavailable
    */
   public List<NodeName> orphans(Duration longer) {
     try {
@@ -154,7 +158,7 @@ public final class SharedStore implements AutoCloseable {
     }
   }
 
-  /** How long a start waits for the books and for the database. */
+  /** Returns how long startup waits for the writer lease. A deputy does not wait. */
   Duration openPatience() {
     return deputyBy.isPresent() ? Duration.ZERO : database.settings().openPatience();
   }

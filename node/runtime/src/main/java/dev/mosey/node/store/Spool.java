@@ -16,24 +16,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * What a host keeps for homes until they have acknowledged it: ends, output, checkpoints of guests.
- * Durable and bounded. Entries come back in the order in which they were added; a home may get one
- * twice and must not mind.
+ * A durable, bounded queue in which a host keeps the exits, output and checkpoints of guests until
+ * their homes acknowledge them. Entries are returned in insertion order. Delivery is at least once,
+ * so homes must tolerate duplicates.
  */
 public final class Spool {
   private static final byte[] PREFIX = RowKeys.prefix("spool");
   private static final int EXIT_SHARE = 10;
 
-  /** What an entry is. */
+  /** The type of an entry. */
   public enum Kind {
-    /** How a process ended. Has room when the rest has none any more. */
+    /** The exit of a task. Exits may use extra space when the spool is full. */
     EXIT(1),
     /** A chunk of output. */
     OUTPUT(2),
     /** A checkpoint; its bytes are a blob. */
     CHECKPOINT(3);
 
-    /** On the disk; never changed. */
+    /** The on-disk code. Must never change. */
     private final byte code;
 
     Kind(int code) {
@@ -51,11 +51,11 @@ public final class Spool {
   }
 
   /**
-   * An entry.
+   * A spooled entry.
    *
-   * @param number grows with every entry of this spool
-   * @param content opaque here
-   * @param blob null, or what the entry names: it must be kept as long as the entry is
+   * @param number the sequence number in this spool
+   * @param content the payload, opaque to the spool
+   * @param blob a blob that must be retained as long as the entry, or null
    */
   public record Entry(
       long number,
@@ -66,7 +66,7 @@ public final class Spool {
       byte[] content,
       Blob blob) {}
 
-  /** What is remembered of an entry; its content stays on the disk. */
+  /** The in-memory metadata of an entry, whose content stays on disk. */
   private record Waiting(
       NodeName home, ProcessId process, int incarnation, Blob blob, long bytes, boolean durable) {}
 
@@ -76,7 +76,7 @@ public final class Spool {
   private long lastNumber;
   private long bytes;
 
-  /** Opens the spool and finds again what waits. */
+  /** Opens the spool and indexes the stored entries. */
   public Spool(BooksStore store, StoreSettings.Spooled settings) {
     this.store = store;
     this.bytesMax = settings.bytesMax();
@@ -101,11 +101,11 @@ public final class Spool {
   }
 
   /**
-   * Keeps an entry.
+   * Adds an entry.
    *
-   * @param blob null for none; it must have been put before
-   * @return completes with its number when it is durable; fails with StoreException REFUSED when
-   *     the spool is full, or as {@link BooksStore#commit}
+   * @param blob an already stored blob that the entry refers to, or null
+   * @return a future that completes with the entry's number once it is durable; fails with
+   *     StoreException REFUSED if the spool is full, or as {@link BooksStore#commit} does
    */
   public synchronized CompletableFuture<Long> add(
       NodeName home, ProcessId process, int incarnation, Kind kind, byte[] content, Blob blob) {
@@ -151,10 +151,10 @@ public final class Spool {
   }
 
   /**
-   * Durable entries for a home, in order.
+   * Returns the durable entries for a home, in order.
    *
-   * @param after only those with a larger number; 0 for all
-   * @param max at most so many
+   * @param after the exclusive lower bound of the entry numbers; 0 for all
+   * @param max the maximum number of entries
    */
   public List<Entry> pending(NodeName home, long after, int max) {
     List<Long> numbers = new ArrayList<>();
@@ -177,22 +177,25 @@ public final class Spool {
     return entries;
   }
 
-  /** Homes for which something waits, each once. */
+  /** Returns the distinct homes that have pending entries. */
   public synchronized List<NodeName> homes() {
     return waiting.values().stream().map(Waiting::home).distinct().sorted().toList();
   }
 
-  /** Blobs that entries name: a sweep must keep them. */
+  /** Returns the blobs that entries refer to, which a sweep must retain. */
   public synchronized List<Blob> blobs() {
     return waiting.values().stream().map(Waiting::blob).filter(blob -> blob != null).toList();
   }
 
-  /** The home has these entries; completes when that is durable. Unknown numbers are ignored. */
+  /**
+   * Removes entries that their home has received, ignoring unknown numbers. The future completes
+   * once the removal is durable.
+   */
   public CompletableFuture<Void> acknowledge(Collection<Long> numbers) {
     return drop(each -> numbers.contains(each), any -> true);
   }
 
-  /** The home has everything of that incarnation of a process and of earlier ones. */
+  /** Removes a task's entries up to and including the given attempt. */
   public CompletableFuture<Void> acknowledge(ProcessId process, int incarnation) {
     return drop(
         any -> true, each -> each.process().equals(process) && each.incarnation() <= incarnation);
@@ -214,12 +217,12 @@ public final class Spool {
     return store.commit(commit);
   }
 
-  /** Bytes that wait. */
+  /** Returns the total payload size of the pending entries. */
   public synchronized long bytes() {
     return bytes;
   }
 
-  /** Entries that wait. */
+  /** Returns the number of pending entries. */
   public synchronized int size() {
     return waiting.size();
   }

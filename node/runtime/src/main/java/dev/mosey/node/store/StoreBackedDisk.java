@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * Files that are only appended to, in a {@link BooksStore}: pieces under the file's name and their
- * position. What was not synced is in memory, and is read from there. So output is fenced with the
- * books: it is a write like all others.
+ * Stores append-only files in a {@link BooksStore}, as chunks keyed by file name and position.
+ * Unsynced data is buffered and read in memory. Output written this way is fenced by the same
+ * writer lease as the job records.
  */
 final class StoreBackedDisk implements Disk {
   private static final int PIECE_BYTES = 256 * 1024;
@@ -92,7 +92,7 @@ final class StoreBackedDisk implements Disk {
     store.commitAll(List.of(commit));
   }
 
-  /** Nothing to do: what was committed is durable. */
+  /** Does nothing, because committed changes are already durable. */
   @Override
   public void syncDirectory(Path directory) {}
 
@@ -144,7 +144,10 @@ final class StoreBackedDisk implements Disk {
     return Optional.of(whole.array());
   }
 
-  /** Bytes up to {@link #stored} are in the store, those after it in {@link #tail}. */
+  /**
+   * An open file whose first {@link #stored} bytes are in the store, with the rest in {@link
+   * #tail}.
+   */
   private final class Stored implements DiskFile {
     private final Path path;
     private final byte[] prefix;

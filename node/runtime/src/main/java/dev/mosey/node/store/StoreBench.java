@@ -20,8 +20,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * How fast the stores acknowledge, beside the disk's own sync. {@code StoreBench DIRECTORY
- * [SECONDS]} leaves its files in the directory, which must not exist yet.
+ * Measures the commit latency and throughput of the stores, with a raw disk sync as the baseline.
+ * {@code StoreBench DIRECTORY [SECONDS]} leaves its files in the directory, which must not exist
+ * yet.
  */
 public final class StoreBench {
   private static final int EVENT_BYTES = 200;
@@ -32,16 +33,16 @@ public final class StoreBench {
   private final Duration perRow;
   private final List<Row> rows = new ArrayList<>();
 
-  /** Measures each row for that long. */
+  /** Creates a benchmark that runs each measurement for the given duration. */
   public StoreBench(Path directory, Duration perRow) {
     this.directory = directory;
     this.perRow = perRow;
   }
 
   /**
-   * A line of the result.
+   * The result of one measurement.
    *
-   * @param medianMicros microseconds until acknowledged
+   * @param medianMicros the median time until a write is acknowledged
    */
   public record Row(String name, double perSecond, double medianMicros, double p99Micros) {
     @Override
@@ -56,7 +57,7 @@ public final class StoreBench {
     }
   }
 
-  /** Prints the rows. */
+  /** Runs the benchmark and prints the results. */
   public static void main(String[] arguments) {
     if (arguments.length < 1 || arguments.length > 2) {
       System.err.println("usage: StoreBench NEW_DIRECTORY [SECONDS]");
@@ -68,7 +69,7 @@ public final class StoreBench {
         .forEach(System.out::println);
   }
 
-  /** Measures everything, the disk first. */
+  /** Runs all measurements, starting with the raw disk. */
   public List<Row> run() {
     try {
       Files.createDirectories(directory);
@@ -134,7 +135,7 @@ public final class StoreBench {
     rows.add(samples.row("events of 200 bytes, " + inFlight + " in flight"));
   }
 
-  /** One line of output from each of many processes, so many of them per sync. */
+  /** Appends one line each for many tasks, and syncs after every {@code perSync} appends. */
   private void output(NodeStore store, int perSync) {
     Samples samples = new Samples();
     long job = perSync * 1_000_000_000L;
@@ -153,7 +154,7 @@ public final class StoreBench {
     rows.add(samples.row("output of a new process, " + perSync + " per sync"));
   }
 
-  /** Times of one row; added by any thread. */
+  /** The latency samples of one measurement. Any thread may add samples. */
   private final class Samples {
     private final long[] nanos = new long[SAMPLES_MAX];
     private final AtomicInteger count = new AtomicInteger();

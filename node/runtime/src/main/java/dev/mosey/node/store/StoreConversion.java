@@ -16,17 +16,18 @@ import java.util.concurrent.CompletionException;
 import java.util.random.RandomGenerator;
 
 /**
- * Carries the books of a home from the embedded store to a database, or back, with their history,
- * output and blobs. The node is stopped meanwhile.
+ * Moves a home's job records, history, output and blobs between the embedded store and a database.
+ * The node must be stopped.
  *
  * <ol>
- *   <li>The target must hold no books. It is marked as unfinished: nobody opens it.
- *   <li>Everything is copied, and counted on both sides.
- *   <li>The source is marked as gone: nobody opens it by mistake.
- *   <li>The target's mark is taken away.
+ *   <li>Check that the target has no job records, and mark it as unfinished so that it cannot be
+ *       opened.
+ *   <li>Copy everything and compare the totals on both sides.
+ *   <li>Mark the source as moved, so that it cannot be opened by mistake.
+ *   <li>Remove the target's marker.
  * </ol>
  *
- * A conversion that was interrupted is begun again, and goes through.
+ * An interrupted conversion can safely be run again.
  */
 public final class StoreConversion {
   private static final byte[] MARK = RowKeys.prefix("conversion");
@@ -41,23 +42,23 @@ public final class StoreConversion {
 
   private StoreConversion() {}
 
-  /** What was carried: the number of things, and their bytes. */
+  /** The number and total size of the copied items. */
   public record Counted(long number, long bytes) {}
 
   /**
-   * One side.
+   * The source or target of a conversion.
    *
-   * @param name for messages
-   * @param outputDirectory on the disk
+   * @param name the name to use in messages
+   * @param outputDirectory the directory of the output segments on {@code disk}
    */
   record Side(String name, BooksStore books, BlobStore blobs, Disk disk, Path outputDirectory) {}
 
   /**
-   * Carries the books of a stopped node.
+   * Converts the store of a stopped node.
    *
-   * @param toDatabase whether from the data directory to the database; else the other way
-   * @return what was carried, by its name; equal on both sides
-   * @throws StoreException in one line; the source is then as it was
+   * @param toDatabase true to move from the data directory to the database, false for the reverse
+   * @return the verified totals, by kind of data
+   * @throws StoreException if the conversion fails; the source data is unchanged
    */
   public static Map<String, Counted> run(
       Path path,
@@ -123,7 +124,7 @@ public final class StoreConversion {
     return counted;
   }
 
-  /** Whether other things than marks are there. */
+  /** True if the store contains journal records or snapshots. */
   private static boolean holdsBooks(BooksStore books) {
     return count(books, Family.EVENTS).number > 0 || count(books, Family.SNAPSHOTS).number > 0;
   }
@@ -137,7 +138,7 @@ public final class StoreConversion {
   }
 
   /**
-   * Refuses books that were carried elsewhere, or not completely.
+   * Throws if the job records were moved to the other store or their conversion is unfinished.
    *
    * @param elsewhere the value of {@code mosd.store.kind} for the other store
    */
@@ -155,7 +156,10 @@ public final class StoreConversion {
     }
   }
 
-  /** Refuses to begin empty books in a database beside books that are still on the disk. */
+  /**
+   * Throws if job records are still on the local disk, so that the node does not start with empty
+   * ones in the database.
+   */
   static void checkNoneLeft(BooksStore local, NodeName name) {
     if (mark(local) == UNFINISHED) {
       check(local, name, SharedSettings.POSTGRESQL);
@@ -194,7 +198,7 @@ public final class StoreConversion {
     to.disk.syncDirectory(to.outputDirectory);
   }
 
-  /** Marks of this class and of the blobs belong to the store that they are in. */
+  /** False for conversion and blob markers, which are specific to their store. */
   private static boolean carried(Family family, byte[] key) {
     return family != Family.META || !startsWith(key, MARK) && !SharedBlobs.isMark(key);
   }
@@ -281,7 +285,7 @@ public final class StoreConversion {
     return new Counted(number, bytes);
   }
 
-  /** Both read what they carry and compare it with its name. */
+  /** Copies a blob through the local cache that both sides share, and verifies its hash. */
   private static void carry(String blob, Side from, Side to) {
     from.blobs.path(blob);
     to.blobs.obtain(blob);
@@ -292,7 +296,9 @@ public final class StoreConversion {
     return new Counted(blobs.list().size(), blobs.bytes());
   }
 
-  /** Of those that the other one has: beside them guests may have some here. */
+  /**
+   * Counts only the blobs that the source also has, because the target may hold blobs of guests.
+   */
   private static Counted count(BlobStore blobs, BlobStore wanted) {
     List<Blob> here = wanted.list().stream().filter(blob -> blobs.has(blob.sha256())).toList();
     return new Counted(here.size(), here.stream().mapToLong(blob -> blob.bytes()).sum());

@@ -5,29 +5,35 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * A store can't do what it was asked to. The message is one line for the operator; {@link #hint()}
- * says what to do about it.
+ * A store operation failed. The message is a single line for the operator, and {@link #hint()}
+ * suggests a remedy.
  */
 public final class StoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What went wrong, for callers that must tell the cases apart. */
+  /** The category of the failure. */
   public enum Kind {
-    /** Another process has the data directory. */
+    /** Another process holds the data directory or the writer lease. */
     IN_USE,
-    /** The directory can't be used: network file system, other node's, not writable. */
+    /**
+     * The store is unusable, for example because it is on a network file system or belongs to
+     * another node.
+     */
     UNSUITABLE,
-    /** The disk is full; nothing was written, what was acknowledged is safe. */
+    /** The disk is full. Nothing was written, and acknowledged data is safe. */
     FULL,
-    /** Bytes read back are not the bytes written. */
+    /** Stored data is corrupt or missing. */
     CORRUPT,
-    /** An earlier write failed, so that its outcome is unknown: only a restart goes on. */
+    /**
+     * The store is closed, or an earlier write failed with an unknown outcome. A restart is
+     * required.
+     */
     BROKEN,
-    /** Somebody else has opened the books since: this opener writes no more. */
+    /** Another daemon has taken over the job records, so this one can no longer write. */
     FENCED,
-    /** A configured bound is reached; nothing was written. */
+    /** The request was rejected, usually because of a configured limit. Nothing was written. */
     REFUSED,
-    /** The operating system failed otherwise. */
+    /** Any other I/O failure. */
     FAILED
   }
 
@@ -35,11 +41,11 @@ public final class StoreException extends RuntimeException {
   private final String hint;
 
   /**
-   * A failure.
+   * Creates an exception.
    *
-   * @param message one line: what, where
-   * @param hint what to do, one line; null for none
-   * @param cause null for none
+   * @param message the operation and path that failed; only the first line is used
+   * @param hint a one-line remedy, or null
+   * @param cause the cause, or null
    */
   public StoreException(Kind kind, String message, String hint, Throwable cause) {
     super(message.lines().findFirst().orElse(kind.name()), cause);
@@ -47,12 +53,11 @@ public final class StoreException extends RuntimeException {
     this.hint = hint;
   }
 
-  /** Which case it is. */
   public Kind kind() {
     return kind;
   }
 
-  /** What to do about it, in one line, or null. */
+  /** Returns a one-line remedy, or null. */
   public String hint() {
     return hint;
   }
@@ -65,7 +70,7 @@ public final class StoreException extends RuntimeException {
         cause);
   }
 
-  /** Something is not there that must be. */
+  /** Returns a CORRUPT exception for a missing part of the job records. */
   public static StoreException missing(String what) {
     return corrupt("the job records", what + " is missing", null);
   }
@@ -83,7 +88,7 @@ public final class StoreException extends RuntimeException {
         cause);
   }
 
-  /** Tells a full disk from other failures of {@code path}. */
+  /** Wraps an I/O error as FULL if the disk is full, or else as FAILED. */
   static StoreException io(String action, Path path, IOException cause) {
     if (saysFull(cause.getMessage())) {
       return full(path.toString(), cause);
@@ -95,14 +100,12 @@ public final class StoreException extends RuntimeException {
         cause);
   }
 
-  /**
-   * Whether nothing was written, and the same may be written later: the disk or a queue is full.
-   */
+  /** True if nothing was written and a retry may succeed, because the disk or a queue is full. */
   public boolean isForNow() {
     return kind == Kind.FULL || kind == Kind.REFUSED;
   }
 
-  /** Whether something failed because the disk is full, whoever met it. */
+  /** True if the exception, of any type, indicates a full disk. */
   public static boolean isFull(Throwable failure) {
     return failure instanceof StoreException e && e.kind == Kind.FULL
         || saysFull(failure.getMessage());

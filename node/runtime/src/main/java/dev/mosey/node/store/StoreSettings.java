@@ -6,19 +6,19 @@ import dev.mosey.node.config.ConfigSection;
 import java.time.Duration;
 
 /**
- * The bounds of a node's stores; sizes in bytes. Defaults, units and advice: {@code
- * store-reference.conf}.
+ * The limits of a node's stores, with sizes in bytes. See {@code store-reference.conf} for defaults
+ * and tuning advice.
  */
 public record StoreSettings(Space space, Books books, Blobs blobs, Output output, Spooled spool) {
 
-  /** When the disk gets full. */
+  /** The ballast size and the free-space thresholds. */
   public record Space(long ballastBytes, long reserveBytes, long criticalBytes, long floorBytes) {}
 
   /**
-   * RocksDB and its one writer.
+   * The settings of RocksDB and the group commit writer.
    *
-   * @param patience how long a commit for which nobody waits is kept for others to be synced with
-   * @param synced whether a commit waits for the disk; false only in proofs
+   * @param patience how long a deferrable commit waits to share a sync with others
+   * @param synced true if commits wait for the sync; false only in fault-injection tests
    */
   public record Books(
       int queueMax,
@@ -34,10 +34,10 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
       long historyMax,
       boolean synced) {}
 
-  /** Blobs. */
+  /** The limit of the blob store. */
   public record Blobs(long bytesMax) {}
 
-  /** Output of processes. */
+  /** The settings of the output store. */
   public record Output(
       long segmentBytes,
       long streamBytesMax,
@@ -45,15 +45,15 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
       long bytesMax,
       double compactBelow) {}
 
-  /** What waits at a host for its home. */
+  /** The limit of the spool. */
   public record Spooled(long bytesMax) {}
 
-  /** The defaults as shipped. */
+  /** Returns the default settings. */
   public static StoreSettings defaults() {
     return from(ConfigFactory.empty());
   }
 
-  /** Reads {@code mosd.store}; what is wrong goes to the problems of the section. */
+  /** Reads {@code mosd.store} and reports invalid values to the section. */
   public static StoreSettings from(ConfigSection mosd) {
     ConfigSection store = mosd.in("store");
     return new StoreSettings(
@@ -104,9 +104,9 @@ public record StoreSettings(Space space, Books books, Blobs blobs, Output output
   }
 
   /**
-   * The same from any settings, filled with the defaults.
+   * Reads the settings from a configuration, using defaults for missing values.
    *
-   * @throws IllegalArgumentException with one line that names every problem
+   * @throws IllegalArgumentException with a one-line list of all invalid values
    */
   public static StoreSettings from(Config config) {
     return ConfigSection.checked(config, StoreSettings::from);

@@ -6,11 +6,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The history of one stream of one process: where its bytes lie, and where it was cut. Pure
- * bookkeeping; guarded by its store's lock. Compact, since there is one for every ended process.
+ * The in-memory index of one output stream: the locations of its records and its cuts. Guarded by
+ * the store's lock. The representation is compact, because every finished task with output has one.
  */
 final class StreamLog {
-  /** A record of this stream and where it lies. */
+  /** A record of this stream and its location. */
   record Entry(
       OutputRecord.Kind kind,
       int ordinal,
@@ -24,12 +24,10 @@ final class StreamLog {
     }
   }
 
-  /**
-   * {@code length} bytes of the stream from {@code offset}, at the beginning of an entry's data.
-   */
+  /** A range of the stream, stored in the first {@code length} bytes of an entry's data. */
   record Piece(long offset, long length, Entry entry) {}
 
-  /** A stream as some incarnation saw it. */
+  /** The stream as of a given attempt. */
   record View(List<Piece> pieces, long size, boolean truncated) {}
 
   private Entry[] entries = new Entry[1];
@@ -63,7 +61,10 @@ final class StreamLog {
     apply(entry);
   }
 
-  /** Adds without looking; {@link #loaded} follows when all are there, in whatever order. */
+  /**
+   * Adds an entry without applying it. Entries may come in any order; call {@link #loaded} after
+   * the last one.
+   */
   void load(Entry entry) {
     if (count == entries.length) {
       entries = Arrays.copyOf(entries, count + 1 + count / 2);
@@ -71,7 +72,7 @@ final class StreamLog {
     entries[count++] = entry;
   }
 
-  /** Puts what was loaded in order; returns what was there twice. */
+  /** Sorts and applies the loaded entries. Returns the duplicates that were dropped. */
   List<Entry> loaded() {
     List<Entry> twice = new ArrayList<>();
     if (count > 1) {
@@ -106,13 +107,13 @@ final class StreamLog {
     }
   }
 
-  /** The entry of that ordinal, or null. */
+  /** Returns the entry with this ordinal, or null. */
   Entry find(int ordinal) {
     int at = indexOf(entries(), ordinal);
     return at < 0 ? null : entries[at];
   }
 
-  /** The entry of that ordinal lies elsewhere now. */
+  /** Updates an entry's location after compaction. */
   void moved(int ordinal, Segment to, long position) {
     int at = indexOf(entries(), ordinal);
     Entry old = entries[at];
@@ -120,7 +121,7 @@ final class StreamLog {
         new Entry(old.kind(), ordinal, old.incarnation(), old.offset(), old.length(), to, position);
   }
 
-  /** Entries are in the order of their ordinals, and lists made of them too. */
+  /** Binary search in a list sorted by ordinal. Returns -1 if there is no match. */
   private static int indexOf(List<Entry> sorted, int ordinal) {
     int low = 0;
     int high = sorted.size() - 1;
@@ -140,8 +141,8 @@ final class StreamLog {
   }
 
   /**
-   * Forgets the oldest data that was cut off, until at most so many bytes of it are left; returns
-   * what was forgotten.
+   * Drops the oldest cut-off data until at most {@code bytesMax} of it remains. Returns the dropped
+   * entries.
    */
   List<Entry> forgetCut(long bytesMax) {
     List<Entry> wanted = new ArrayList<>();
@@ -182,7 +183,7 @@ final class StreamLog {
     count = kept;
   }
 
-  /** The stream as it was when {@code attempt} ended. */
+  /** Returns the stream as it was when {@code attempt} ended. */
   View view(int attempt) {
     List<Piece> pieces = new ArrayList<>();
     long end = 0;
@@ -223,8 +224,9 @@ final class StreamLog {
   }
 
   /**
-   * The furthest that incarnations after {@code seen}, up to {@code attempt}, have cut back to;
-   * beyond every offset if none has. Cuts are never forgotten, whatever becomes of what they cut.
+   * Returns the lowest offset to which an attempt after {@code seen} and up to {@code attempt}
+   * rewound the stream, or the maximum long if none did. Cut records are kept even after the
+   * cut-off data is dropped.
    */
   long cutBack(int seen, int attempt) {
     long least = Long.MAX_VALUE;

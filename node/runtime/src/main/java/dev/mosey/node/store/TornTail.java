@@ -1,19 +1,16 @@
 package dev.mosey.node.store;
 
 /**
- * Tells a record that a power cut has torn from one that is damaged. A file system may have made a
- * file longer before it has written what belongs there, and such a place reads as zeros. So a
- * record whose end is zeros up to the end of its file was never synced; unless a single byte other
- * than the one that is there would make its checksum right, which is how storage forgets.
+ * Distinguishes a write torn by a power failure from corruption. A file system may extend a file
+ * before it writes the data, and the unwritten part reads as zeros. A record that ends in the
+ * file's trailing zeros is therefore treated as never synced, unless changing a single byte would
+ * fix its checksum, which indicates bit rot.
  */
 final class TornTail {
-  /** Of CRC-32C, with the bits in the order of {@link java.util.zip.CRC32C}. */
+  /** The CRC-32C polynomial, in the bit order of {@link java.util.zip.CRC32C}. */
   private static final int POLYNOMIAL = 0x82F63B78;
 
-  /**
-   * What a byte adds to the checksum, and the byte that adds what has this in its highest eight
-   * bits.
-   */
+  /** The CRC lookup table. The table below maps the top byte of each entry back to its index. */
   private static final int[] ADDED = new int[256];
 
   private static final int[] BYTE_OF_HIGHEST = new int[256];
@@ -32,18 +29,21 @@ final class TornTail {
   private TornTail() {}
 
   /**
-   * Whether a record is torn whose checksum is wrong.
+   * True if a record with a checksum mismatch is torn and not corrupt.
    *
-   * @param zerosFrom where the zeros begin with which its file ends
-   * @param end of the record
-   * @param covered how many bytes its checksum covers, up to its end
-   * @param difference between the checksum that it has and the one that it should have, by bits
+   * @param zerosFrom the position of the file's trailing zeros
+   * @param end the end position of the record
+   * @param covered the number of bytes before {@code end} that the checksum covers
+   * @param difference the XOR of the stored and computed checksums
    */
   static boolean isTorn(long zerosFrom, long end, long covered, int difference) {
     return zerosFrom < end && !isOneByte(covered, difference);
   }
 
-  /** Goes back from the end: a difference that is a byte's own is one that only it has made. */
+  /**
+   * True if one wrong byte in the checksum or the data explains the mismatch. Runs the CRC
+   * backwards until the difference fits in a byte.
+   */
   private static boolean isOneByte(long covered, int difference) {
     for (int shift = 0; shift < Integer.SIZE; shift += Byte.SIZE) {
       if ((difference & ~(0xff << shift)) == 0) {

@@ -13,22 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The right of one opener to the books of one home, as the database has it. Each opening raises the
- * home's fence by a compare-and-set. Everything that an opener writes first renews its right in the
- * same transaction, under its own fence: when another has opened the books since, there is no such
- * row, and the transaction fails.
+ * The exclusive lease to write one home's job records in the database. Acquiring it increments the
+ * home's fencing token with a compare-and-set. Every write transaction first renews the lease with
+ * that token, and so fails once another node has taken over.
  *
- * <p>The right lapses without a sign of life. Books are opened only when the right of the one
- * before has lapsed or was given back, and who holds one grants no lease after it. So at the moment
- * of an opening the last lease of the opener before has been granted already, and the new one waits
- * for it as after a restart.
+ * <p>The lease expires unless it is renewed. It can be acquired only after the previous lease has
+ * expired or been released, and a home grants task leases only while it holds the writer lease. So
+ * the previous holder grants none after a takeover, and the new holder waits for outstanding task
+ * leases as it would after a restart.
  */
 final class WriterLease {
   private static final Logger LOG = LoggerFactory.getLogger(WriterLease.class);
   private static final BootClock CLOCK = BootClock.system();
   private static final long POLL_MILLIS = 100;
 
-  /** For the rate of this machine's clock against that of the database's, in parts of one. */
+  /** The allowed drift between the local clock and the database clock, as a fraction. */
   private static final double DRIFT = 0.02;
 
   private static final String NEXT_WRITTEN =
@@ -61,25 +60,26 @@ final class WriterLease {
   }
 
   /**
-   * Who wants to open books.
+   * A node that requests the lease.
    *
-   * @param node its name
-   * @param asks whether it may ask a deputy to give them back: the home's own node
-   * @param session of the node on its own disk
-   * @param holder tells it from all others, also from its own data directory copied elsewhere. One
-   *     who holds the right already is known to have ended, so that it need not lapse first
+   * @param node the node's name
+   * @param asks true if the node may ask a deputy to release the lease, which only the home's own
+   *     node does
+   * @param session the session number in the node's data directory
+   * @param holder a unique ID that also distinguishes copies of a data directory. A previous holder
+   *     with the same ID is known to have exited, so its lease need not expire first
    */
   record Opener(NodeName node, String holder, boolean asks, long session) {
-    /** One that asks, and has not been started before. */
+    /** Creates a candidate that may request a release and has no previous session. */
     Opener(NodeName node, String holder) {
       this(node, holder, true, 0);
     }
   }
 
   /**
-   * Opens the books, as soon as the right of the opener before has lapsed.
+   * Acquires the lease once the previous holder's lease has expired.
    *
-   * @throws StoreException IN_USE if somebody else keeps it longer than the patience
+   * @throws StoreException IN_USE if another node still holds the lease after the timeout
    */
   static WriterLease open(
       SharedDatabase database,
@@ -120,7 +120,10 @@ final class WriterLease {
     }
   }
 
-  /** What an attempt found; fence 0 if somebody has the right. */
+  /**
+   * The result of one attempt to acquire the lease. The fencing token is 0 if another node holds
+   * it.
+   */
   private record Tried(
       long fence, String storeId, String node, boolean newEpoch, long written, long session) {
     Tried at(long otherFence, long newSession) {
@@ -177,7 +180,7 @@ final class WriterLease {
     return tried;
   }
 
-  /** The fence says whether it is still the row that was looked at. */
+  /** Takes the lease if the fencing token has not changed since the row was read. */
   private static Tried take(
       Connection connection, Tried found, NodeName home, Opener opener, String until)
       throws SQLException {
@@ -216,19 +219,19 @@ final class WriterLease {
   }
 
   /**
-   * What holds once its transaction is committed.
+   * A renewal that takes effect when its transaction commits.
    *
-   * @param begunAtMillis of the boot clock
-   * @param written see {@link WriterLease#written}
+   * @param begunAtMillis the boot clock time at which the renewal started
+   * @param written the time of the last write; see {@link WriterLease#written}
    */
   record Renewal(long begunAtMillis, long written) {}
 
   /**
-   * Renews it as part of a transaction, and so locks out other openers until that ends. To be
-   * followed by {@link #renewed} once the transaction is committed.
+   * Renews the lease within a transaction, which blocks takeovers until the transaction ends. Call
+   * {@link #renewed} after the commit.
    *
-   * @param writes whether the transaction changes the books
-   * @throws StoreException FENCED: another has opened the books since
+   * @param writes true if the transaction modifies the job records
+   * @throws StoreException FENCED if another node has taken over
    */
   Renewal renew(Connection connection, boolean writes) throws SQLException {
     long begun = CLOCK.millis();
@@ -252,13 +255,13 @@ final class WriterLease {
     }
   }
 
-  /** The transaction of this renewal has been committed. */
+  /** Extends the local deadline after the renewal's transaction has committed. */
   synchronized void renewed(Renewal renewal) {
     validUntilMillis = Math.max(validUntilMillis, renewal.begunAtMillis + rightMillis);
     written = Math.max(written, renewal.written);
   }
 
-  /** Gives it back, so that the next opener need not wait; nothing if another has it. */
+  /** Releases the lease, so that the next holder need not wait. Has no effect after a takeover. */
   void giveBack(Connection connection) throws SQLException {
     givenBack = true;
     try (PreparedStatement statement =
@@ -282,50 +285,60 @@ final class WriterLease {
         null);
   }
 
-  /** Whether it still holds, by this machine's clock, which runs on in suspend. */
+  /**
+   * True if the lease is still valid according to the boot clock, which includes time in suspend.
+   */
   boolean holds() {
     return !givenBack && leftMillis() > 0;
   }
 
-  /** Whether another opener has been seen to have it since. */
+  /** True if a renewal has found that another node took over. */
   boolean isTaken() {
     return taken;
   }
 
-  /** What is left of it; not positive when it has lapsed. */
+  /** Returns the remaining lease time, which is zero or negative after expiry. */
   long leftMillis() {
     return validUntilMillis - CLOCK.millis();
   }
 
-  /** The node that asks for the books back, or empty; as of the last renewal. */
+  /**
+   * Returns the node that had requested the job records as of the last renewal, or an empty string.
+   */
   String wantedBy() {
     return wantedBy;
   }
 
-  /** The session of the node that bears the home's name: above all before, on any machine. */
+  /**
+   * Returns the home's session number, which is higher than all its earlier sessions on any
+   * machine.
+   */
   long session() {
     return session;
   }
 
-  /** Whether the books must be given a new epoch: another machine had them, or a backup. */
+  /**
+   * True if the job records need a new epoch, because they were restored or last opened by another
+   * machine.
+   */
   boolean newEpoch() {
     return newEpoch;
   }
 
-  /** The new epoch is in the books; the next renewal says so to the database. */
+  /** Records that the new epoch is durable. The next renewal clears the flag in the database. */
   void epochRaised() {
     epochRaised = true;
   }
 
   /**
-   * When the books were written to last, by any opener: microseconds of the database's clock, but
-   * always more than before. As of the last commit here.
+   * Returns the time of the last write by any holder, as of this holder's last commit. The value is
+   * in microseconds of the database clock, adjusted to be strictly increasing.
    */
   long written() {
     return written;
   }
 
-  /** The identity of the books. */
+  /** Returns the identity of the job records. */
   String storeId() {
     return storeId;
   }

@@ -1,6 +1,7 @@
 /**
- * What a node keeps on its own disk: books, history and spool in RocksDB; blobs and output beside
- * it. Everything that is acknowledged was synced before; damage is named and never skipped. The
- * choice of the store and its figures: {@code docs/adr/0001-embedded-store.md}.
+ * A node's persistent storage. By default, job records, history and the spool are in RocksDB, and
+ * blobs and output are in files. Data is synced before it is acknowledged, and corruption is
+ * reported, never skipped. See {@code docs/adr/0001-embedded-store.md} for the rationale and
+ * measurements.
  */
 package dev.mosey.node.store;

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionException;
 import scala.concurrent.Future;
 import scala.concurrent.Promise;
 
-/** From Java's futures to Scala's, with the cause itself as the failure. */
+/** Converts Java futures to Scala futures, unwrapping any CompletionException. */
 final class Futures {
   private Futures() {}
 

@@ -14,14 +14,17 @@ import java.util.Enumeration;
 import java.util.List;
 
 /**
- * Writes the bytes of one snapshot as parts of equal size, in commits of a bounded size, and none
- * while all fit into one commit. Parts count only when the record of their snapshot, written after
- * them, is there.
+ * Writes a large snapshot as fixed-size parts, in commits of bounded size. Nothing is written if
+ * the snapshot fits in one commit. The parts become valid only when the snapshot's main record is
+ * written after them.
  */
 final class SnapshotParts extends OutputStream {
   private static final int COMMIT_BYTES = 4 << 20;
 
-  /** Larger ones outlive a collection while they are read, and then fill the heap as garbage. */
+  /**
+   * Larger parts survive a garbage collection while being read, and then accumulate in the old
+   * generation.
+   */
   private static final int PART_BYTES = 128 << 10;
 
   private final BooksStore store;
@@ -35,7 +38,10 @@ final class SnapshotParts extends OutputStream {
     this.prefix = RowKeys.numbered(all(persistenceId), sequenceNumber);
   }
 
-  /** The beginning of the keys of all parts; no persistence id has a slash. */
+  /**
+   * Returns the key prefix of all parts. It cannot collide, because persistence IDs contain no
+   * slash.
+   */
   private static byte[] all(String persistenceId) {
     return RowKeys.prefix(persistenceId + "/part");
   }
@@ -68,7 +74,10 @@ final class SnapshotParts extends OutputStream {
     filled = 0;
   }
 
-  /** Writes what is left and returns how many there are; 0 if all fits into one commit. */
+  /**
+   * Writes the remaining bytes and returns the number of parts, or 0 if the snapshot fits in one
+   * commit.
+   */
   int finish() {
     if (count > 0) {
       commit();
@@ -76,8 +85,8 @@ final class SnapshotParts extends OutputStream {
     return count;
   }
 
-  /** What was written, one part in memory at a time. */
-  @SuppressWarnings("JdkObsolete") // SequenceInputStream asks for an Enumeration.
+  /** Returns a stream over the snapshot that loads one part at a time. */
+  @SuppressWarnings("JdkObsolete") // SequenceInputStream requires an Enumeration.
   static InputStream read(BooksStore store, String persistenceId, long sequenceNumber, int count) {
     byte[] prefix = RowKeys.numbered(all(persistenceId), sequenceNumber);
     return new SequenceInputStream(
@@ -103,7 +112,7 @@ final class SnapshotParts extends OutputStream {
             .orElseThrow(() -> StoreException.missing("a part of the newest snapshot")));
   }
 
-  /** Adds the deletion of the parts of all snapshots with these numbers, both included. */
+  /** Adds to the commit the deletion of all parts in this inclusive range of sequence numbers. */
   static void delete(Commit commit, String persistenceId, long from, long to) {
     if (from > to) {
       return;

@@ -20,11 +20,11 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Pekko's journal on {@link BooksStore}. Calls only serialise and enqueue; the store's one writer
- * syncs before it answers. Tags are dropped, since nothing asks by tag.
+ * The Pekko journal plugin for a {@link BooksStore}. Writes are serialized and queued, and complete
+ * after the store's writer has synced them. Tags are dropped, because nothing queries by tag.
  *
- * <p>A read first waits for the writes before it: an entity that restarts after a time-out may
- * otherwise recover past a write of its own that is still under way.
+ * <p>Reads wait for earlier writes. Otherwise an entity that restarts after a timeout could miss
+ * one of its own writes that is still in progress.
  */
 public class StoreJournal extends AsyncWriteJournal {
   private final BooksStore store = StoreSetup.storeOf(context().system());
@@ -83,7 +83,10 @@ public class StoreJournal extends AsyncWriteJournal {
     return Futures.of(store.readAfterWrites(() -> highest(prefix)));
   }
 
-  /** The last event's number; after a deletion the mark, or numbering would begin again. */
+  /**
+   * Returns the highest sequence number. A marker preserves it when events are deleted, so that
+   * numbering never restarts.
+   */
   private long highest(byte[] prefix) {
     long[] found = new long[1];
     store.scanDown(

@@ -5,14 +5,13 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.setup.Setup;
 
 /**
- * Hands the store that main has opened to the plugins: {@code
+ * Passes an already opened store to the persistence plugins: {@code
  * ActorSystemSetup.create(BootstrapSetup.create(config), new StoreSetup(store))}. The actor system
- * does not close it.
+ * does not close the store.
  */
 public final class StoreSetup extends Setup {
   private final BooksStore store;
 
-  /** For that store. */
   public StoreSetup(BooksStore store) {
     this.store = store;
   }

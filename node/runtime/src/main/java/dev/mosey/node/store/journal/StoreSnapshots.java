@@ -24,16 +24,16 @@ import org.apache.pekko.serialization.Serializers;
 import scala.concurrent.Future;
 
 /**
- * Pekko's snapshot store on {@link BooksStore}: one snapshot per sequence number. A damaged
- * snapshot fails the load; an older one is never taken in silence, since the events after it may be
- * deleted.
+ * The Pekko snapshot plugin for a {@link BooksStore}, with one snapshot per sequence number. A
+ * corrupt snapshot fails the load. There is no fallback to an older one, because the events after
+ * it may have been deleted.
  *
- * <p>A record is the time stamp and what Pekko makes of the snapshot; or, if that is large, the
- * time stamp, {@link #IN_PARTS}, the number of {@link SnapshotParts}, the serializer and its
+ * <p>A record holds the timestamp and Pekko's serialized snapshot. For a large snapshot, it holds
+ * the timestamp, {@link #IN_PARTS}, the number of {@link SnapshotParts}, the serializer ID and the
  * manifest.
  */
 public final class StoreSnapshots extends SnapshotStore {
-  /** Where Pekko has the length of a header, which is never negative. */
+  /** Takes the place of Pekko's header length, which is never negative. */
   private static final int IN_PARTS = -1;
 
   private final BooksStore store = StoreSetup.storeOf(context().system());
@@ -100,7 +100,7 @@ public final class StoreSnapshots extends SnapshotStore {
     return timestamp <= criteria.maxTimestamp() && timestamp >= criteria.minTimestamp();
   }
 
-  /** On the pool for reads: a large one takes its time, and none of it is needed by others. */
+  /** Serializes on the reader pool, so that a large snapshot does not block other work. */
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
     return Futures.of(
@@ -158,7 +158,10 @@ public final class StoreSnapshots extends SnapshotStore {
         store.readAfterWrites(() -> deletion(persistenceId, criteria)).thenCompose(store::commit));
   }
 
-  /** With the parts of all that is not kept: also of what was never finished. */
+  /**
+   * Builds a commit that deletes the matching snapshots and their parts, including parts of
+   * unfinished snapshots.
+   */
   private Commit deletion(String persistenceId, SnapshotSelectionCriteria criteria) {
     Commit commit = new Commit();
     long[] last = new long[] {criteria.maxSequenceNr()};

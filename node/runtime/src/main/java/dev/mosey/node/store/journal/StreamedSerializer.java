@@ -5,13 +5,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A serializer that never holds a whole value as bytes: the books of a home with hundreds of
- * thousands of jobs are larger, written down, than the memory that a node has left.
+ * A serializer that streams values instead of buffering them. The serialized records of hundreds of
+ * thousands of jobs can exceed a node's free memory.
  */
 public interface StreamedSerializer {
-  /** The value as {@code toBinary} gives it; does not close the stream. */
+  /** Writes the same bytes as {@code toBinary}. Does not close the stream. */
   void write(Object value, OutputStream out) throws IOException;
 
-  /** The value that was written under this manifest. */
+  /** Reads a value that was written with this manifest. */
   Object read(InputStream in, String manifest) throws IOException;
 }

@@ -1,4 +1,5 @@
 /**
- * Pekko Persistence on the store of this node: {@code mosey.journal} and {@code mosey.snapshots}.
+ * The Pekko Persistence plugins for this node's store: {@code mosey.journal} and {@code
+ * mosey.snapshots}.
  */
 package dev.mosey.node.store.journal;

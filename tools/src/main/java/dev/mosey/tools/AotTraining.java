@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs the tools once against a made-up node, so that a JVM that records a cache ({@code
- * -XX:AOTCacheOutput}) meets the classes that tools need. Nothing outside this process is asked or
- * changed.
+ * Training run for the JVM's ahead-of-time cache ({@code -XX:AOTCacheOutput}). Runs typical
+ * commands against a stub node so that the JVM loads the classes the tools need. Has no effect
+ * outside this process.
  */
 public final class AotTraining {
   private static final String JOB =
@@ -56,7 +56,7 @@ public final class AotTraining {
 
   private AotTraining() {}
 
-  /** Rehearses; prints nothing. */
+  /** Runs the training commands and discards their output. */
   public static void main(String[] arguments) throws IOException {
     try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       Thread node = new Thread(() -> serve(server), "node");

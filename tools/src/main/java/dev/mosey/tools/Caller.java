@@ -11,16 +11,16 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Who typed the command: everything of the process that a tool may look at. So the same code serves
- * a JVM started for one command, a resident one with many callers, and tests.
+ * The state of the process that invoked a tool. Tools access the process only through this record,
+ * so the same code works in a single-command JVM, in the resident tool server and in tests.
  *
- * @param environment variables
- * @param directory where it was typed, absolute
+ * @param environment the environment variables
+ * @param directory the absolute working directory
  * @param in standard input
- * @param out standard output; buffered, flushed at the end
+ * @param out standard output; buffered, and flushed when the command finishes
  * @param err standard error
- * @param terminal which of them are terminals
- * @param signals to its process
+ * @param terminal which standard streams are terminals
+ * @param signals the signals sent to the calling process
  */
 public record Caller(
     Map<String, String> environment,
@@ -34,18 +34,18 @@ public record Caller(
   private static final int COLUMNS_LEAST = 20;
 
   /**
-   * Which streams are terminals.
+   * Describes which standard streams are terminals.
    *
-   * @param in standard input
-   * @param out standard output
-   * @param err standard error
-   * @param columns its width, or 0 when not known
+   * @param in true if standard input is a terminal
+   * @param out true if standard output is a terminal
+   * @param err true if standard error is a terminal
+   * @param columns the terminal width, or 0 if unknown
    */
   public record Terminal(boolean in, boolean out, boolean err, int columns) {
-    /** No terminal anywhere: a script. */
+    /** No stream is a terminal, as in a script. */
     public static final Terminal NONE = new Terminal(false, false, false, 0);
 
-    /** Of this very process, as Linux names what its descriptors are. */
+    /** Detects the terminals of the current process from the links in {@code /proc/self/fd}. */
     public static Terminal ofThisProcess() {
       return new Terminal(isTerminal(0), isTerminal(1), isTerminal(2), 0);
     }
@@ -62,15 +62,15 @@ public record Caller(
     }
   }
 
-  /** A variable, or null when it is not set or empty. */
+  /** Returns an environment variable, or null if it is unset or empty. */
   public String variable(String name) {
     String value = environment.get(name);
     return value == null || value.isEmpty() ? null : value;
   }
 
   /**
-   * A file that the caller named, relative to where they are. What stands behind a link has another
-   * folder above it than the name says: there {@code ..} is left to whoever opens the file.
+   * Resolves a file name against the caller's directory. The path is normalized unless that would
+   * change its meaning, which can happen when {@code ..} follows a symbolic link.
    */
   public Path file(String name) {
     Path named = directory.resolve(name);
@@ -87,19 +87,18 @@ public record Caller(
     }
   }
 
-  /**
-   * A folder in which the caller wants a program to begin: by the name that {@code cd} gives it.
-   */
+  /** Resolves a program's working directory as {@code cd} does, preferring the logical path. */
   public Path folder(String name) {
     Path plain = directory.resolve(name).normalize();
     return Files.isDirectory(plain) ? plain : file(name);
   }
 
   /**
-   * Where they are, for a program that is to begin there. A node is told it in text, and would wait
-   * for a directory that nobody has if the name were no text.
+   * Returns the caller's directory for use as a program's working directory. Paths are sent to
+   * nodes as text, so a path that is not valid UTF-8 would leave the job waiting for a directory
+   * that no node has.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the directory cannot be found by its path
    */
   public Path workingDirectory() {
     if (Files.notExists(directory)) {
@@ -110,30 +109,32 @@ public record Caller(
     return directory;
   }
 
-  /** How long a line of results may be: a program that reads them counts lines, not columns. */
+  /**
+   * Returns the maximum length of an output line, which is unlimited unless stdout is a terminal.
+   */
   public int width() {
     return terminal.out() ? columns() : Integer.MAX_VALUE;
   }
 
-  /** How wide their terminal is. */
+  /** Returns the terminal width. {@code COLUMNS} overrides the detected value. */
   public int columns() {
     String set = variable("COLUMNS");
     if (set != null) {
       try {
         return Math.max(COLUMNS_LEAST, Integer.parseInt(set.trim()));
       } catch (NumberFormatException notANumber) {
-        // then as if it were not set
+        // Treat an invalid value as unset.
       }
     }
     return terminal.columns() > 0 ? Math.max(COLUMNS_LEAST, terminal.columns()) : COLUMNS_DEFAULT;
   }
 
-  /** Whether to colour what goes to standard output. */
+  /** True if standard output should be coloured. */
   public boolean colours() {
     return terminal.out() && variable("NO_COLOR") == null && !"dumb".equals(variable("TERM"));
   }
 
-  /** Whether their terminal shows more letters than those of ASCII, as their locale says. */
+  /** True if the caller's locale uses UTF-8. */
   public boolean utf8() {
     for (String name : new String[] {"LC_ALL", "LC_CTYPE", "LANG"}) {
       String locale = variable(name);
@@ -145,19 +146,19 @@ public record Caller(
     return false;
   }
 
-  /** The rules of the time zone in which they think. */
+  /** Returns the rules of the caller's time zone. */
   public ZoneRules zone() {
     return TimeZones.of(environment);
   }
 
   /**
-   * The home directory.
+   * Returns the caller's home directory.
    *
-   * @throws Failure when there is none
+   * @throws Failure if it cannot be determined
    */
   public Path home() {
     String home = variable("HOME");
-    // Java's word for a user whom the machine does not know is a question mark.
+    // The JVM sets user.home to "?" for a user without a passwd entry.
     Path path = Path.of(home == null ? System.getProperty("user.home") : home);
     if (!path.isAbsolute()) {
       throw Failure.refused(

@@ -17,27 +17,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a caller's process has and a program that runs for it elsewhere gets: variables, umask,
- * limits and directory. The native front, and a launcher without it, tell them as they were before
- * any shell or JVM has changed them: one string for each variable, then the kernel's table of
- * limits.
+ * Reads the process state that a remote program inherits from the caller: environment variables,
+ * umask, resource limits and working directory. The native front end, or the launcher script,
+ * captures this state before a shell or JVM can change it. The format is one string per variable,
+ * followed by the kernel's table of limits.
  */
 public final class CallerEnvironment {
-  /** The variable by which a program elsewhere is given the caller's umask, in octal digits. */
+  /** The variable that passes the caller's umask, in octal, to a remote program. */
   public static final String UMASK = "MOSEY_UMASK";
 
-  /** The same for soft limits, like {@code stack=8388608 core=0}. */
+  /** The variable that passes the caller's soft limits, such as {@code stack=8388608 core=0}. */
   public static final String LIMITS = "MOSEY_LIMITS";
 
-  /** Names the descriptor from which this process can read them. */
+  /** The variable that holds the file descriptor from which to read the captured state. */
   private static final String TOLD = "MOSEY_CALLER";
 
   private static final Pattern LIMIT =
       Pattern.compile("^Max (.+?) {2,}(\\d+|unlimited) ", Pattern.MULTILINE);
 
   /**
-   * Those of one process, by the kernel's name. What counts for all processes of a user together,
-   * or for the memory that a machine's drivers lock, is each machine's own.
+   * Maps the kernel's names of the propagated limits to short names. Per-user limits and the
+   * locked-memory limit are specific to each machine and are not propagated.
    */
   private static final Map<String, String> LIMIT_NAMES =
       Map.of(
@@ -51,7 +51,7 @@ public final class CallerEnvironment {
 
   private CallerEnvironment() {}
 
-  /** Of this very process, or rather of what became it. */
+  /** Returns the environment with which the current process was launched, including the umask. */
   static Map<String, String> ofThisProcess() {
     Map<String, String> variables = told(System.getenv(TOLD));
     if (!variables.containsKey(UMASK)) {
@@ -60,7 +60,7 @@ public final class CallerEnvironment {
             .filter(line -> line.startsWith("Umask:"))
             .forEach(line -> variables.put(UMASK, line.substring("Umask:".length()).strip()));
       } catch (IOException | UncheckedIOException unknown) {
-        // Then it is the one of whatever runs the program.
+        // The program then inherits the umask of the process that starts it.
       }
     }
     return variables;
@@ -80,7 +80,7 @@ public final class CallerEnvironment {
     }
   }
 
-  /** The environment that is told in hexadecimal digits, each string ended by a zero. */
+  /** Decodes an environment from hex-encoded, NUL-terminated strings. */
   public static Map<String, String> read(String digits) {
     byte[] bytes = HexFormat.of().parseHex(digits.replaceAll("\\s", ""));
     List<byte[]> strings = new ArrayList<>();
@@ -94,7 +94,7 @@ public final class CallerEnvironment {
     return of(strings);
   }
 
-  /** The environment that these strings are, with umask and limits as variables. */
+  /** Builds an environment from the captured strings, with the umask and limits as variables. */
   public static Map<String, String> of(List<byte[]> strings) {
     Map<String, String> variables = new LinkedHashMap<>();
     String limits = "";
@@ -128,8 +128,8 @@ public final class CallerEnvironment {
   }
 
   /**
-   * Where a process is, as its shell calls it: with the links over which it came there, which other
-   * machines may have too.
+   * Returns the logical working directory ({@code PWD}) of a process if it is valid, otherwise the
+   * physical one. The logical path keeps symbolic links, which other machines may have as well.
    */
   public static Path directory(long pid, Path physical, Map<String, String> environment) {
     try {

@@ -16,7 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** One command being run: what was typed, who typed it, and the node that it is about. */
+/**
+ * The state of one command invocation: the parsed arguments, the caller and the client for the
+ * target node.
+ */
 public final class CommandContext implements AutoCloseable {
   private final Parsed<CommandContext> in;
   private final Caller caller;
@@ -25,29 +28,26 @@ public final class CommandContext implements AutoCloseable {
   private Client client;
   private final List<Path> ownFiles = new ArrayList<>();
 
-  /** A run; no node is asked yet. */
+  /** Creates a context without contacting a node. */
   public CommandContext(Parsed<CommandContext> in, Caller caller) {
     this.in = in;
     this.caller = caller;
     this.mode = OutputFormat.of(in, caller);
   }
 
-  /** A tool, or a verb of one, with the options that all have. */
+  /** Creates a tool or subcommand that accepts the common options. */
   public static Command<CommandContext> command(String name, String summary) {
     return Command.<CommandContext>named(name, summary).common(Common.ALL);
   }
 
-  /** What was typed. */
   public Parsed<CommandContext> in() {
     return in;
   }
 
-  /** Who typed it. */
   public Caller caller() {
     return caller;
   }
 
-  /** How to print. */
   public OutputFormat mode() {
     return mode;
   }
@@ -56,7 +56,6 @@ public final class CommandContext implements AutoCloseable {
     return caller.out();
   }
 
-  /** The caller's keys. */
   public CallerKeys keys() {
     if (keys == null) {
       keys = CallerKeys.of(caller, in.text(Common.KEY_DIR));
@@ -64,7 +63,7 @@ public final class CommandContext implements AutoCloseable {
     return keys;
   }
 
-  /** The node to ask. */
+  /** Returns the client for the target node, creating it on first use. */
   public Client client() {
     if (client == null) {
       client = Client.of(caller, in.text(Common.NODE), keys());
@@ -72,7 +71,7 @@ public final class CommandContext implements AutoCloseable {
     return client;
   }
 
-  /** What a node said, with the times in it as the caller's clock shows them; may be null. */
+  /** Converts the timestamps in a node's message to the caller's time zone. Accepts null. */
   public String local(String said) {
     return Timestamps.local(said, caller.zone());
   }
@@ -83,21 +82,21 @@ public final class CommandContext implements AutoCloseable {
   }
 
   /**
-   * Prints a table, cut to the width of a terminal; in a pipe each row is one whole line.
+   * Prints a table. Rows are truncated to the terminal width, but never in a pipe.
    *
-   * @return whether something was cut
+   * @return true if any text was truncated
    */
   public boolean table(Table table) {
     return table.print(caller);
   }
 
-  /** Says something that is no result, on standard error. */
+  /** Prints a diagnostic line, prefixed with the tool name, to standard error. */
   public void note(String line) {
     caller.err().println(in.tool().name() + ": " + line);
     caller.err().flush();
   }
 
-  /** The same, where there is something to say. */
+  /** Prints a diagnostic line unless it is null. */
   public void noteIfAny(String line) {
     if (line != null) {
       note(line);
@@ -106,10 +105,10 @@ public final class CommandContext implements AutoCloseable {
   }
 
   /**
-   * Prints a list, and says what it lacks.
+   * Prints a list response in the selected format, with a warning if it is incomplete.
    *
-   * @param id which field of an item is its id
-   * @param table prints the items for people
+   * @param id the name of the field that holds an item's id
+   * @param table prints the items as a table
    */
   public int page(JsonValue page, String id, Consumer<List<JsonValue>> table) {
     List<JsonValue> items = page.get("items").items();
@@ -125,8 +124,8 @@ public final class CommandContext implements AutoCloseable {
   }
 
   /**
-   * Says what came of a request about each of several, where {@code answers} have been said to
-   * people already.
+   * Reports the outcome of a request with several targets. Unless the format is JSON, only the
+   * failures are printed, because the caller has already printed {@code answers}.
    *
    * @return the tool's exit status
    */
@@ -156,7 +155,7 @@ public final class CommandContext implements AutoCloseable {
     return failures.isEmpty() ? 0 : Failure.REFUSED;
   }
 
-  /** Says what a list lacks because a home is away. */
+  /** Warns that a list is incomplete because a home is unreachable. */
   public void notes(JsonValue page) {
     List<String> notes = page.texts("notes");
     notes.forEach(each -> note(local(each)));
@@ -166,7 +165,7 @@ public final class CommandContext implements AutoCloseable {
     }
   }
 
-  /** A file that is of no use any more when this run is over. */
+  /** Registers a temporary file for deletion when the command finishes. */
   public void deleteInTheEnd(Path file) {
     ownFiles.add(file);
   }

@@ -15,20 +15,19 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A file that somebody has typed the name of; a dash is standard input.
+ * A file named on the command line, where {@code -} means standard input.
  *
- * @param caller who typed it
- * @param named as it was typed
+ * @param caller the invoking process
+ * @param named the name as given
  */
 public record FileArgument(Caller caller, String named) {
   private static final int PART_BYTES = 1 << 20;
 
-  /** What messages call it. */
+  /** Returns the name to use in messages. */
   public String called() {
     return named.equals("-") ? "standard input" : named;
   }
 
-  /** Its content as it is. */
   public byte[] bytes() {
     try {
       return named.equals("-")
@@ -41,15 +40,15 @@ public record FileArgument(Caller caller, String named) {
     }
   }
 
-  /** Its lines, however it was saved. */
+  /** Reads all lines, detecting the encoding and line endings. */
   public List<String> lines() {
     return lines(null);
   }
 
   /**
-   * The same.
+   * Reads all lines.
    *
-   * @param ofZeros the hint when there are zero bytes in it
+   * @param ofZeros the hint to show if the file contains NUL bytes
    */
   public List<String> lines(String ofZeros) {
     List<String> all = new ArrayList<>();
@@ -57,7 +56,7 @@ public record FileArgument(Caller caller, String named) {
     return all;
   }
 
-  /** The same, some at a time: all of them may be more than fits into memory. */
+  /** Reads the lines in batches, because the whole file may not fit in memory. */
   public void lines(String ofZeros, Consumer<List<String>> reader) {
     int[] before = {0};
     parts(
@@ -81,8 +80,8 @@ public record FileArgument(Caller caller, String named) {
   }
 
   /**
-   * Its content, some at a time, each part up to an end of this kind. What is no text of one byte
-   * for each end is known only as a whole, and is given so.
+   * Reads the content in chunks that end at a delimiter. Content without single-byte delimiters,
+   * such as UTF-16, can only be decoded as a whole and is passed as one chunk.
    */
   public void parts(char end, Consumer<byte[]> reader) {
     try {
@@ -136,14 +135,17 @@ public record FileArgument(Caller caller, String named) {
     return both;
   }
 
-  /** As find -print0 writes it: several names have zeros between them, and are no text anyway. */
+  /**
+   * Detects {@code find -print0} output with a single name that contains newlines. Output with
+   * several names has embedded NUL bytes and is already rejected as binary.
+   */
   private static boolean isOneNameWithLineEnds(byte[] saved) {
     String bytes = new String(saved, StandardCharsets.ISO_8859_1);
     boolean ends = bytes.indexOf('\0') == bytes.length() - 1 && !bytes.endsWith("\n\0");
     return ends && bytes.indexOf('\n') >= 0;
   }
 
-  /** What somebody is told who gave a file that is no text. */
+  /** Returns the error to report for a file that is not text. */
   public Failure refusal(NotText unclear, String ofZeros) {
     return Failure.refused(unclear.what(called()), unclear.hint(named, ofZeros));
   }

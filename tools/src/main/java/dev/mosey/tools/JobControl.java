@@ -5,15 +5,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Stopping by Ctrl-Z, and whether there is a shell that would let it go on again. */
+/**
+ * Supports shell job control: suspends the process group and detects whether a shell could resume
+ * it.
+ */
 public final class JobControl {
   private static final int ANCESTORS_MOST = 64;
 
   private JobControl() {}
 
-  /** A process: of whom, in which group, of which session. */
+  /** The parent PID, process group and session of a process. */
   private record Member(long parent, long group, long session) {
-    /** From a line of {@code /proc/PID/stat}; its second field may contain anything. */
+    /**
+     * Parses {@code /proc/PID/stat}. The second field, the command name, may contain any character.
+     */
     static Member of(String stat) {
       List<String> fields = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" "));
       return new Member(
@@ -24,8 +29,9 @@ public final class JobControl {
   }
 
   /**
-   * Whether an ancestor in the same session but another group could bring this group back: else a
-   * stop would be for ever, and a terminal's own Ctrl-Z does nothing either.
+   * True if an ancestor in the same session but another process group could resume this group.
+   * Otherwise the group is orphaned: it would stay stopped forever, and the terminal's own Ctrl-Z
+   * has no effect either.
    */
   public static boolean hasShell() {
     try {
@@ -41,7 +47,7 @@ public final class JobControl {
         }
       }
     } catch (IOException | RuntimeException unknown) {
-      // Then rather not.
+      // If in doubt, assume that there is no shell.
     }
     return false;
   }
@@ -50,7 +56,7 @@ public final class JobControl {
     return Member.of(Files.readString(Path.of("/proc", process, "stat")));
   }
 
-  /** What a terminal does at Ctrl-Z: all of this group are told, a script that waits among them. */
+  /** Sends SIGTSTP to the whole process group, including a calling script, as Ctrl-Z does. */
   public static void tellGroup() throws IOException {
     new ProcessBuilder("sh", "-c", "kill -TSTP 0").start();
   }

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.function.IntConsumer;
 
 /**
- * The signals to this JVM. {@code sun.misc.Signal} is the JDK's only way to them, and reached by
- * reflection since compilers warn of it.
+ * Handles signals sent to this JVM. The JDK's only signal API is {@code sun.misc.Signal}, which is
+ * accessed by reflection to avoid compiler warnings.
  */
 final class JvmSignals implements Signals {
   private static final Map<String, Integer> NUMBERS =
@@ -37,7 +37,7 @@ final class JvmSignals implements Signals {
         take(signal, handler, name, ours);
       }
     } catch (ReflectiveOperationException missing) {
-      // Then SIGINT and SIGTERM end this process, and with it the program.
+      // Without handlers, SIGINT and SIGTERM terminate this process and, as a result, the program.
     }
   }
 
@@ -47,18 +47,18 @@ final class JvmSignals implements Signals {
       Object which = signal.getConstructor(String.class).newInstance(name);
       signal.getMethod("handle", signal, handler).invoke(null, which, ours);
     } catch (InvocationTargetException reserved) {
-      // This one the JVM keeps for itself.
+      // The JVM reserves this signal.
     }
   }
 
-  /** By a program: the JVM raises only signals that it can have a handler for. */
+  /** Runs {@code kill}, because the JVM can only raise signals that can be handled. */
   @Override
   public void stop() {
     try {
       long self = ProcessHandle.current().pid();
       new ProcessBuilder("sh", "-c", "kill -STOP " + self).start().waitFor();
     } catch (IOException missing) {
-      // It goes on, and so the shell keeps waiting for it; the program stands still.
+      // This process keeps running and the shell keeps waiting, while the program stays suspended.
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -22,12 +22,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Every tool: the first argument is the name under which it was called, the rest is what was typed.
+ * The entry point of all tools. The first argument is the tool name, followed by the user's
+ * arguments.
  */
 public final class Main {
   private static final int BUFFER = 1 << 16;
 
-  /** Nobody reads more of a message; what was typed may be of any length. */
+  /** Error messages are truncated to this length, because they may quote arbitrarily long input. */
   private static final int MESSAGE_MOST = 600;
 
   private static final List<String> COMMON_WITH_VALUE =
@@ -65,18 +66,18 @@ public final class Main {
       out.flush();
       err.flush();
     }
-    // halt: there is nothing to shut down, and the orderly way costs milliseconds.
+    // There is nothing to shut down, and halt is milliseconds faster than exit.
     Runtime.getRuntime().halt(status);
   }
 
   private static PrintStream stream(FileDescriptor descriptor, int buffer) {
     return new PrintStream(
         new BufferedOutputStream(new FileOutputStream(descriptor), buffer),
-        descriptor == FileDescriptor.err, // what is said there is said at once
+        descriptor == FileDescriptor.err, // auto-flush stderr
         StandardCharsets.UTF_8);
   }
 
-  /** Runs one tool for a caller, whose streams are flushed at the end; returns the exit status. */
+  /** Runs one tool, flushes the caller's streams and returns the exit status. */
   public static int run(String name, List<String> words, Caller caller) {
     try {
       Command<CommandContext> tool = Tools.find(name);
@@ -145,13 +146,15 @@ public final class Main {
     return programs && failure.exit() <= Failure.UNREACHED ? Failure.OWN : failure.exit();
   }
 
-  /** Whatever was typed: no control character reaches the terminal. */
+  /** Truncates a message and keeps control characters in user input from reaching the terminal. */
   private static String oneLine(String text) {
     String line = Table.printable(text);
     return line.length() <= MESSAGE_MOST ? line : line.substring(0, MESSAGE_MOST) + "...";
   }
 
-  /** Whether the exit status is a program's, so that Mosey's own must be told from it. */
+  /**
+   * True if the command exits with a program's status, so Mosey's own errors need a distinct one.
+   */
   private static boolean keepsProgramsStatus(List<String> words) {
     int end = words.indexOf("--");
     List<String> typed = end < 0 ? words : words.subList(0, end);

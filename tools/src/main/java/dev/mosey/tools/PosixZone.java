@@ -12,13 +12,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A time zone in the form of POSIX, like {@code CET-1CEST,M3.5.0,M10.5.0/3}: name and distance from
- * UTC, which counts to the west; the same of summer time; when this begins and ends.
+ * A time zone in POSIX {@code TZ} format, such as {@code CET-1CEST,M3.5.0,M10.5.0/3}: the name and
+ * UTC offset (positive to the west) of standard time, those of daylight saving time (DST), and the
+ * rules for the start and end of DST.
  *
- * @param standard outside of summer time
- * @param summer the same as standard where there is no summer time
- * @param begin by the clock of standard
- * @param end by the clock of summer
+ * @param standard the offset outside DST
+ * @param summer the offset during DST; equals the standard offset in a zone without DST
+ * @param begin the start of DST, in local standard time
+ * @param end the end of DST, in local daylight saving time
  */
 record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String end) {
   private static final String NAME = "(?:[A-Za-z]{3,}|<[A-Za-z0-9+-]+>)";
@@ -29,14 +30,14 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
   private static final Pattern SUMMER =
       Pattern.compile(NAME + TIME + "?(?:," + RULE + "," + RULE + ")?");
 
-  /** The rules of who names none, as everywhere else. */
+  /** The conventional default for a zone that specifies no DST rules. */
   private static final String BEGIN = "M3.2.0";
 
   private static final String END = "M11.1.0";
   private static final int HOUR = 3600;
   private static final int SWITCH = 2 * HOUR;
 
-  /** What can't be understood is UTC. */
+  /** Parses a zone, falling back to UTC if the text is invalid. */
   static PosixZone parse(String text) {
     Matcher standard = STANDARD.matcher(text);
     if (!standard.lookingAt()) {
@@ -65,7 +66,7 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
     return new PosixZone(offset, offset, BEGIN, END);
   }
 
-  /** {@code [+-]hh[:mm[:ss]]}. */
+  /** Converts {@code [+-]hh[:mm[:ss]]} to seconds. */
   private static int seconds(String time) {
     int seconds = 0;
     int unit = HOUR;
@@ -76,7 +77,7 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
     return time.startsWith("-") ? -seconds : seconds;
   }
 
-  /** From when on (seconds since 1970) which offset is in force, in one year. */
+  /** Returns the transitions of one year, as a map from epoch second to new offset. */
   Map<Long, ZoneOffset> changes(Year year) {
     Map<Long, ZoneOffset> changes = new LinkedHashMap<>();
     if (!summer.equals(standard)) {
@@ -86,7 +87,9 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
     return changes;
   }
 
-  /** By the clock that is in force until then. */
+  /**
+   * Returns the time at which a rule applies, in the local time in effect before the transition.
+   */
   private static long moment(String rule, Year year) {
     String[] parts = rule.split("/");
     long day = day(parts[0], year).toEpochDay();
@@ -96,7 +99,7 @@ record PosixZone(ZoneOffset standard, ZoneOffset summer, String begin, String en
   private static LocalDate day(String rule, Year year) {
     LocalDate first = year.atDay(1);
     if (rule.startsWith("J")) {
-      // No leap day is counted.
+      // The Jn form does not count 29 February.
       int day = Integer.parseInt(rule.substring(1));
       return first.plusDays(day - 1L + (year.isLeap() && day >= 60 ? 1 : 0));
     }

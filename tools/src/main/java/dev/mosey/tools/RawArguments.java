@@ -10,23 +10,23 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/** The words of a command line as they were typed, where the JVM could not read them. */
+/** Recovers command-line arguments that the JVM could not decode in its locale. */
 public final class RawArguments {
-  /** What stands in the place of bytes that could not be read; but it can be typed, too. */
+  /** The JVM substitutes this character for undecodable bytes, but a user can also type it. */
   private static final char REPLACEMENT = '\ufffd';
 
   private RawArguments() {}
 
-  /** Whether some of them may be others than were typed. */
+  /** True if any argument may have been decoded incorrectly. */
   public static boolean areDoubtful(List<String> words) {
     return words.stream().anyMatch(word -> word.indexOf(REPLACEMENT) >= 0);
   }
 
   /**
-   * The last words of this process's command line, whatever its locale.
+   * Returns the trailing arguments of this process, decoded as UTF-8 regardless of the locale.
    *
-   * @param read the same as the JVM read them
-   * @throws Failure wrong usage: one is not valid UTF-8, as all is that nodes are told
+   * @param read the same arguments as decoded by the JVM
+   * @throws Failure a usage error if an argument is not valid UTF-8, which nodes require
    */
   static List<String> ofThisProcess(List<String> read) {
     if (!areDoubtful(read)) {
@@ -34,7 +34,7 @@ public final class RawArguments {
     }
     try {
       byte[] line = Files.readAllBytes(Path.of("/proc/self/cmdline"));
-      // A byte is a letter here, so that nothing is lost; each word ends with a zero.
+      // ISO 8859-1 preserves every byte. Each argument is NUL-terminated.
       String[] all = new String(line, StandardCharsets.ISO_8859_1).split("\0", -1);
       int end = all.length - 1;
       return Arrays.asList(all).subList(end - read.size(), end).stream()

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What somebody types who thinks of a shell, where a program is run without one. What can't be a
- * program anywhere is refused; what may be one on another node is taken, with a word.
+ * Detects shell syntax in a command that will run without a shell. Rejects a command that cannot be
+ * a program on any node, and only warns if it might exist on another node.
  */
 public final class ShellSyntaxCheck {
   private static final Pattern FOR_SHELL = Pattern.compile("[|&;<>`\\n]|\\$[({A-Za-z]");
@@ -28,10 +28,10 @@ public final class ShellSyntaxCheck {
   }
 
   /**
-   * Looks at a command before it is sent.
+   * Checks a command before it is submitted.
    *
-   * @param directory in which it will run
-   * @throws Failure wrong usage
+   * @param directory the command's working directory
+   * @throws Failure a usage error if the command cannot be a program
    */
   public static void check(CommandContext run, List<String> command, Path directory) {
     new ShellSyntaxCheck(run, directory).check(command.getFirst(), String.join(" ", command));

@@ -3,50 +3,50 @@ package dev.mosey.tools;
 import java.util.function.IntConsumer;
 
 /**
- * The signals to the process in which a command was typed: this one, or the native front that
- * passes them on.
+ * Gives access to the signals of the calling process, which is either this JVM or the native front
+ * end that forwards them.
  */
 public interface Signals {
-  /** The terminal is gone. */
+  /** The terminal hung up. */
   int HUP = 1;
 
   /** Ctrl-C. */
   int INT = 2;
 
-  /** Nobody reads its standard output any more. */
+  /** The reader of standard output closed the pipe. */
   int PIPE = 13;
 
-  /** No signal, but passed on like one: nobody reads its standard error any more. */
+  /** A pseudo signal: the reader of standard error closed the pipe. */
   int ERROR_PIPE = 113;
 
-  /** It is asked to end. */
+  /** A request to terminate. */
   int TERM = 15;
 
-  /** It goes on. */
+  /** The process was resumed. */
   int CONT = 18;
 
   /** Ctrl-Z. */
   int TSTP = 20;
 
-  /** The terminal has another size. */
+  /** The terminal was resized. */
   int WINCH = 28;
 
-  /** Nobody sends any. */
+  /** An implementation for callers without a process, which never delivers a signal. */
   Signals NONE =
       new Signals() {
         @Override
         public void listen(IntConsumer listener) {
-          // There is nothing to hear.
+          // No signals are delivered.
         }
 
         @Override
         public void stop() {
-          // There is nothing to stop.
+          // There is no process to stop.
         }
 
         @Override
         public void end(int status) {
-          // There is nothing to end.
+          // There is no process to terminate.
         }
 
         @Override
@@ -55,7 +55,7 @@ public interface Signals {
         }
       };
 
-  /** Whether a signal ends what does not know it; the others stop it, let it go on or inform it. */
+  /** True for termination signals; false for job control, resize and closed-pipe signals. */
   static boolean ends(int number) {
     return switch (number) {
       case CONT, WINCH, TSTP, PIPE, ERROR_PIPE -> false;
@@ -63,32 +63,32 @@ public interface Signals {
     };
   }
 
-  /** Those of this very process. */
+  /** Returns the signals of this JVM. */
   static Signals ofThisProcess() {
     return new JvmSignals();
   }
 
   /**
-   * From now on they go to the listener, on a thread that must not be kept for long; where they
-   * can't be taken, they do what they did.
+   * Starts delivering signals to the listener, which must return quickly. Signals that cannot be
+   * intercepted keep their previous action.
    */
   void listen(IntConsumer listener);
 
   /** Stops the process, as SIGTSTP would have. */
   void stop();
 
-  /** Ends the process at once, with this exit status; returns if it is another than this. */
+  /** Makes the calling process exit immediately. Returns only if that process is not this JVM. */
   void end(int status);
 
-  /** The terminal of the process. */
+  /** Returns the terminal of the calling process. */
   Tty terminal();
 
-  /** The number of the process; 0 = there is none whose standard streams are the caller's. */
+  /** Returns the caller's PID, or 0 if the caller's streams are not those of a process. */
   default long pid() {
     return 0;
   }
 
-  /** Whether it is this very process, which says nothing to anybody while it is stopped. */
+  /** True if the calling process is this JVM, which cannot send anything while it is stopped. */
   default boolean isOwn() {
     return false;
   }

@@ -8,17 +8,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The terminal of this process, by way of {@code stty}. */
+/** Controls the terminal of this JVM by running {@code stty}. */
 final class SttyTerminal implements Tty {
   private static final File DEVICE = new File("/dev/tty");
   private static final int SIZE_MOST = 65_535;
 
-  /** Fields of /proc/self/stat, counted from the one after the name. */
+  /** Field indexes in /proc/self/stat, counted from the field after the command name. */
   private static final int GROUP = 2;
 
   private static final int FOREGROUND_GROUP = 5;
 
-  /** How it was before it was lent; null = it is not. */
+  /** The settings to restore, or null if the terminal is not in raw mode. */
   private String before;
 
   private boolean endsWithProcess;
@@ -73,7 +73,10 @@ final class SttyTerminal implements Tty {
     before = null;
   }
 
-  /** By SIGSTOP, since SIGTSTP would be heard here; told CONT where nothing was to be stopped. */
+  /**
+   * Uses SIGSTOP, because this JVM handles SIGTSTP. Without a job-control shell, sends SIGCONT to
+   * this process instead.
+   */
   @Override
   public void suspend() {
     giveBack();
@@ -81,13 +84,13 @@ final class SttyTerminal implements Tty {
     try {
       new ProcessBuilder("sh", "-c", "kill " + what).start().waitFor();
     } catch (IOException missing) {
-      // It goes on here, and stands still there: kill -CONT of this process wakes it.
+      // The remote program stays suspended until this process receives SIGCONT.
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** What stty said; empty if it could not be asked. */
+  /** Runs stty and returns its output, or an empty string on failure. */
   private static String stty(String... arguments) {
     List<String> words = new ArrayList<>(List.of("stty"));
     words.addAll(List.of(arguments));

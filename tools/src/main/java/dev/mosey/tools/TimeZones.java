@@ -19,8 +19,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The time zone that the variable {@code TZ} names, as {@code date} and all other programs of the
- * machine read it: a file of the machine's time zones, else rules in the form of POSIX, else UTC.
+ * Interprets {@code TZ} as {@code date} and other native programs do: as a zoneinfo file, then as
+ * POSIX rules, and otherwise as UTC.
  */
 final class TimeZones {
   private static final String LOCAL = "/etc/localtime";
@@ -35,7 +35,7 @@ final class TimeZones {
 
   private TimeZones() {}
 
-  /** The rules that are in force with these variables. */
+  /** Returns the time zone rules that the environment selects. */
   static ZoneRules of(Map<String, String> environment) {
     String set = environment.getOrDefault("TZ", LOCAL);
     String name = set.startsWith(":") ? set.substring(1) : set;
@@ -47,7 +47,9 @@ final class TimeZones {
     }
   }
 
-  /** Java knows the usual names also where a machine has no files for them. */
+  /**
+   * Tries the JDK's zone database, for machines without zoneinfo files, and then the POSIX format.
+   */
   private static ZoneRules ofName(String name) {
     if (ZoneRulesProvider.getAvailableZoneIds().contains(name)) {
       return ZoneRulesProvider.getRules(name, false);
@@ -65,10 +67,10 @@ final class TimeZones {
   }
 
   /**
-   * Rules of what is known by heart.
+   * Builds zone rules from an explicit list of transitions.
    *
-   * @param first in force before all changes
-   * @param changes from when on (seconds since 1970) which offset is
+   * @param first the offset before the first transition
+   * @param changes maps the epoch second of each transition to the new offset
    */
   private static ZoneRules rules(ZoneOffset first, NavigableMap<Long, ZoneOffset> changes) {
     List<ZoneOffsetTransition> transitions = new ArrayList<>();
@@ -84,7 +86,7 @@ final class TimeZones {
     return ZoneRules.of(first, first, List.of(), transitions, List.of());
   }
 
-  /** A file in the form of RFC 9636; of a second part, with 64 bits, only that counts. */
+  /** Reads a TZif file (RFC 9636). The 64-bit data block, if present, replaces the 32-bit block. */
   private static ZoneRules ofFile(Path file) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(Files.readAllBytes(file));
     NavigableMap<Long, ZoneOffset> changes = new TreeMap<>();

@@ -25,7 +25,7 @@ import dev.mosey.tools.slurm.Sinfo;
 import dev.mosey.tools.slurm.Squeue;
 import java.util.List;
 
-/** Which tools there are. */
+/** The registry of command-line tools. */
 public final class Tools {
   private static final List<String> NAMES =
       List.of(
@@ -54,12 +54,14 @@ public final class Tools {
 
   private Tools() {}
 
-  /** The names of all tools, without their other names and those of Slurm's commands. */
+  /** Returns the names of all tools, excluding aliases and the Slurm-compatible commands. */
   public static List<String> names() {
     return NAMES;
   }
 
-  /** A tool by any of its names, or null. Only its own model is built: the others cost time. */
+  /**
+   * Returns the tool with this name or alias, or null. Builds only that tool, to keep startup fast.
+   */
   public static Command<CommandContext> find(String name) {
     return switch (name) {
       case "mosq" -> Mosq.command();

@@ -1,12 +1,11 @@
 package dev.mosey.tools;
 
 /**
- * The terminal of the process in which a command was typed. It can be lent to a program elsewhere:
- * then keys go there as they are typed, Ctrl-C among them, and what they mean is up to the terminal
- * that the program has there.
+ * The terminal of the calling process. In raw mode, every key, including Ctrl-C, is forwarded to
+ * the remote program, whose own terminal interprets it.
  */
 public interface Tty {
-  /** There is none. */
+  /** An implementation for callers without a terminal. */
   Tty NONE =
       new Tty() {
         @Override
@@ -21,45 +20,44 @@ public interface Tty {
 
         @Override
         public void lend() {
-          // There is nothing to lend.
+          // There is no terminal to configure.
         }
 
         @Override
         public void giveBack() {
-          // Nothing was lent.
+          // There are no settings to restore.
         }
 
         @Override
         public void suspend() {
-          // There is no shell that could let it go on.
+          // There is no shell that could resume the job.
         }
       };
 
-  /** Height and width; 0 where they are not known. */
+  /** The terminal dimensions, which are 0 if unknown. */
   record Size(int rows, int columns) {
-    /** As a frame carries it. */
+    /** Encodes the size for a stream frame, with the columns in the low 16 bits. */
     public long packed() {
       return (long) rows << 16 | columns;
     }
   }
 
-  /** As it is now. */
+  /** Returns the current size. */
   Size size();
 
-  /** Whether the process may use it now: one in the background would be stopped. */
+  /** True if the process may use the terminal. A background process would be stopped if it did. */
   boolean isInForeground();
 
-  /**
-   * From now on keys come as they are typed, until {@link #giveBack}; nothing in the background.
-   */
+  /** Switches to raw mode until {@link #giveBack} is called. Does nothing in the background. */
   void lend();
 
-  /** It is again as it was before it was lent. */
+  /** Restores the settings that were in effect before raw mode. */
   void giveBack();
 
   /**
-   * Gives it back and stops the job that the process belongs to, as Ctrl-Z does. Where no shell
-   * could bring that back it goes on at once. When it goes on {@link Signals#CONT} is heard.
+   * Restores the terminal and suspends the caller's shell job, as Ctrl-Z does. Without a
+   * job-control shell, resumes immediately. The signal listener receives {@link Signals#CONT} on
+   * resumption.
    */
   void suspend();
 }

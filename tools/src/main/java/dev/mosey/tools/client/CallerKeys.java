@@ -33,15 +33,17 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** The caller's key directory: token, certificate, and which of their nodes run on this machine. */
+/**
+ * Reads the caller's key directory: the token, the certificate and the run files of local nodes.
+ */
 public final class CallerKeys {
   private static final Duration PAGE_LIFE = Duration.ofDays(7);
   private static final String BOOT_ID = "/proc/sys/kernel/random/boot_id";
 
-  /** {@code mosey-user.CONTENT.SIGNATURE}. */
+  /** A personal token has the form {@code mosey-user.CONTENT.SIGNATURE}. */
   private static final int PERSONAL_PARTS = 3;
 
-  /** As the unit {@code mosd.service} has it. */
+  /** The key directory configured in {@code mosd.service}. */
   private static final KeyDirectory OF_SERVICE = new KeyDirectory(Path.of("/var/lib/mosey/.key"));
 
   private final Caller caller;
@@ -52,7 +54,7 @@ public final class CallerKeys {
     this.directory = new KeyDirectory(path);
   }
 
-  /** The directory that the option names, or that the environment does, or the usual one. */
+  /** Uses the directory from the option, then {@code MOSEY_KEY_DIR}, then the default location. */
   public static CallerKeys of(Caller caller, String option) {
     String set = option != null ? option : caller.variable("MOSEY_KEY_DIR");
     if (set != null) {
@@ -71,38 +73,38 @@ public final class CallerKeys {
   }
 
   /**
-   * The token that goes with requests: the caller's own, or else what the machine's node gives to
-   * those whom it knows; null when there is none.
+   * Returns the token for requests: the configured one, otherwise one issued by the local
+   * multi-user node, otherwise null.
    */
   public String token() {
     String own = ownToken();
     return own != null ? own : Login.of(caller).map(Pass::token).orElse(null);
   }
 
-  /** The same, of a life of some days, for a page that stays open. */
+  /**
+   * Like {@link #token}, but an issued token is valid for several days, for use by the web page.
+   */
   public String lastingToken() {
     String own = ownToken();
     return own != null ? own : pass(PAGE_LIFE).map(Pass::token).orElse(null);
   }
 
-  /**
-   * Who the caller is to the machine's node; empty when no node here is shared by several people.
-   */
+  /** Logs in to the local multi-user node. Returns empty if there is no such node. */
   public Optional<Pass> pass(Duration life) {
     return Login.lasting(caller, life);
   }
 
-  /** The same for a command, where the caller has no key of a cluster. */
+  /** Logs in for one command, unless the caller has a configured token. */
   Optional<Pass> pass() {
     return ownToken() == null ? Login.of(caller) : Optional.empty();
   }
 
-  /** The same when the one before opens nothing any more, or its node is gone. */
+  /** Logs in again after the previous token was rejected or its node became unreachable. */
   Optional<Pass> anotherPass() {
     return ownToken() == null ? Login.again(caller) : Optional.empty();
   }
 
-  /** That of the environment or the directory, or null. */
+  /** Returns the token from the environment or the key directory, or null. */
   private String ownToken() {
     String set = caller.variable("MOSEY_TOKEN");
     if (set != null) {
@@ -130,9 +132,9 @@ public final class CallerKeys {
   }
 
   /**
-   * The whole key: the caller's own, or for root that of the machine's shared node.
+   * Returns the caller's cluster key or, for root, the key of the local multi-user node.
    *
-   * @throws Failure when there is none, or it is damaged
+   * @throws Failure if the key is missing or corrupt
    */
   public KeyMaterial material() {
     try {
@@ -142,7 +144,7 @@ public final class CallerKeys {
     }
   }
 
-  /** Where {@link #material} is. */
+  /** Returns the directory that {@link #material} reads. */
   public KeyDirectory inUse() {
     return pass().isPresent() ? OF_SERVICE : directory;
   }
@@ -158,14 +160,14 @@ public final class CallerKeys {
             "run 'mosixd start' to create a cluster, or 'moskey join' to join one");
   }
 
-  /** Whether a node of this machine that several people share has this key. */
+  /** True if a local multi-user node uses this key. */
   public boolean isShared(KeyMaterial key) {
     return Login.of(caller)
         .filter(pass -> digest(key.certificate()).equals(certificate(pass.token())))
         .isPresent();
   }
 
-  /** The caller's nodes that run on this machine, by name. */
+  /** Returns the caller's nodes that are running on this machine, sorted by name. */
   public List<RunNote> running() {
     List<RunNote> notes = new ArrayList<>();
     if (!Files.isDirectory(directory.run())) {
@@ -175,7 +177,7 @@ public final class CallerKeys {
       String boot = bootId();
       for (Path file : files) {
         RunNote note = read(file);
-        // Whether that process is still the same one is found out by talking to it.
+        // A reused PID is detected later, when the node is contacted.
         if (note != null && boot.equals(note.bootId()) && Files.exists(process(note))) {
           notes.add(note);
         }
@@ -199,7 +201,7 @@ public final class CallerKeys {
     }
   }
 
-  /** A note as a running node leaves it; null when it is none. */
+  /** Parses the run file of a node. Returns null if it is invalid. */
   public static RunNote note(String json) {
     try {
       JsonValue note = JsonText.parse(json);
@@ -215,12 +217,15 @@ public final class CallerKeys {
     }
   }
 
-  /** Which start of the machine this is. */
+  /** Returns the kernel's id for the current boot. */
   public static String bootId() throws IOException {
     return Files.readString(Path.of(BOOT_ID)).strip();
   }
 
-  /** Whether nodes of this cluster may show this certificate now: its key may have been changed. */
+  /**
+   * True if the certificate matches the pinned digest or, without one, any currently accepted key.
+   * Rereads the keys because they may have been rotated.
+   */
   private boolean isAccepted(X509Certificate shown, String named) throws CertificateException {
     byte[] certificate = shown.getEncoded();
     if (named != null) {
@@ -242,7 +247,7 @@ public final class CallerKeys {
     }
   }
 
-  /** The certificate's digest that stands in a token of somebody's own; null in any other. */
+  /** Returns the certificate digest in a personal token, or null for any other token. */
   static String certificate(String token) {
     String[] parts = token == null ? new String[0] : token.split("\\.");
     if (parts.length != PERSONAL_PARTS) {
@@ -256,11 +261,11 @@ public final class CallerKeys {
     }
   }
 
-  /** Speaks TLS with nodes that show this cluster's certificate, and with no others. */
+  /** Returns a socket factory that trusts only this cluster's certificate. */
   SSLSocketFactory tls() {
     String named = certificate(token());
     if (named == null) {
-      material(); // says what is wrong with it, if anything is
+      material(); // fails with a clear message if the key is unusable
     }
     X509TrustManager pinned =
         new X509TrustManager() {

@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A body in chunks, as it comes. Closing it closes its connection. */
+/**
+ * Decodes an HTTP response body with chunked transfer encoding. Closing the stream closes the
+ * connection.
+ */
 final class ChunkedInput extends InputStream {
   private static final int SIZE_DIGITS_MOST = 8;
 

@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** A body in chunks, each sent in one write. Closing it ends the body and the connection. */
+/**
+ * Encodes an HTTP request body with chunked transfer encoding, using one write per chunk. Closing
+ * the stream completes the body and closes the connection.
+ */
 public final class ChunkedOutput extends OutputStream {
   private final OutputStream out;
   private final HttpConnection connection;
@@ -43,7 +46,7 @@ public final class ChunkedOutput extends OutputStream {
     out.flush();
   }
 
-  /** Ends the connection at once, in the middle of what is being written. */
+  /** Closes the connection immediately, even during a write. */
   public void abort() throws IOException {
     connection.abort();
   }

@@ -19,37 +19,37 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Talks to a node: the one that {@code --node} names, else those in {@code MOSEY_NODE}, else the
- * caller's own running nodes, else the machine's node where several people share that, else the
- * usual address. When one can't be reached the next is tried; never so for what is about one node.
+ * HTTP client for the node API. The target is the first of: {@code --node}, {@code MOSEY_NODE}, the
+ * caller's running nodes, the local multi-user node and the default address. Requests fail over to
+ * the next node, unless they concern one specific node.
  */
 public final class Client implements AutoCloseable {
   private static final String USUAL = "http://127.0.0.1:7626";
   private static final long TIMEOUT_SECONDS = 30;
   private static final long PAUSE_MILLIS = 300;
 
-  /** For the node's disk, after the last byte. */
+  /** Extra time for the node to write an upload to disk after the last byte arrives. */
   private static final Duration UPLOAD_PATIENCE = Duration.ofMinutes(5);
 
   private static final int UNAUTHORISED = 401;
 
-  /** Among so many nodes there are enough that can be asked. */
+  /** How many nodes to list when looking for fallback nodes. */
   private static final int NODES_MOST = 500;
 
-  /** The node keeps no jobs, and says who does. */
+  /** The status with which a node that stores no jobs redirects to a home. */
   private static final int ELSEWHERE = 307;
 
   private final CallerKeys keys;
   private final List<Endpoint> named;
   private volatile List<Endpoint> endpoints;
 
-  /** How it is known whom to ask. */
+  /** How the endpoints were determined. */
   private enum Found {
-    /** It was said, or is a node of the caller's. */
+    /** Specified by the caller, or one of the caller's running nodes. */
     SAID,
-    /** It is the machine's node, which knows who the caller is. */
+    /** The local multi-user node, to which the caller has logged in. */
     MACHINE,
-    /** By nothing: a node is usually there. */
+    /** The default address, because no node was found. */
     GUESSED
   }
 
@@ -70,16 +70,16 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Chooses whom to ask; nothing is sent yet.
+   * Creates a client and selects its endpoints, without sending an HTTP request.
    *
-   * @param node the option {@code --node}, or null
+   * @param node the value of {@code --node}, or null
    * @param keys the caller's keys
    */
   public static Client of(Caller caller, String node, CallerKeys keys) {
     return of(caller, node, keys, USUAL);
   }
 
-  /** The same with another place where a node is usually. */
+  /** Creates a client with a different default address. */
   static Client of(Caller caller, String node, CallerKeys keys, String usual) {
     String urls = node != null ? node : caller.variable("MOSEY_NODE");
     List<Endpoint> endpoints = new ArrayList<>();
@@ -122,26 +122,26 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  /** Another one for another thread; it begins with the node that this one asks now. */
+  /** Returns a copy for use by another thread, starting at the current endpoint. */
   public synchronized Client another() {
     Client other = new Client(keys, endpoints, found, timeout);
     other.current = current;
     return other;
   }
 
-  /** All that may be asked, in the order in which they are. */
+  /** Returns all endpoints in failover order. */
   public List<Endpoint> endpoints() {
     return endpoints;
   }
 
-  /** Which was asked last, or would be asked first. */
+  /** Returns the endpoint that the next request tries first. */
   public synchronized Endpoint current() {
     return endpoints.get(current);
   }
 
   /**
-   * Learns of other nodes over which to go on when those that were named are gone. Another thread
-   * may use this client meanwhile.
+   * Adds other cluster nodes as fallbacks for the configured endpoints. May run while another
+   * thread uses this client.
    */
   public void meetOthers() {
     Endpoint asked = current();
@@ -150,11 +150,11 @@ public final class Client implements AutoCloseable {
       JsonValue nodes = asking.ask(Request.get("/nodes?limit=" + NODES_MOST)).json();
       List<Endpoint> others = FallbackNodes.of(answering, nodes.get("items").items(), asked);
       if (others.stream().anyMatch(Endpoint::secure)) {
-        asking.tls(); // fails where only the token is, with which they can't be asked
+        asking.tls(); // fails if the caller has a token but no certificate to pin
       }
       know(others);
     } catch (Failure unknown) {
-      // Whom it knows already stays.
+      // Keep the current endpoints.
     }
   }
 
@@ -168,15 +168,15 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Asks; another node when the first can't be reached.
+   * Sends a request, failing over to other nodes. Error responses are returned, not thrown.
    *
-   * @throws Failure when none answers; an answer that is an error is returned
+   * @throws Failure if no node responds
    */
   public Response ask(Request request) {
     return ask(request, endpoints.size());
   }
 
-  /** Asks the first node and no other. */
+  /** Sends a request to the current node, without failover. */
   public Response askHere(Request request) {
     return ask(request, 1);
   }
@@ -218,10 +218,10 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Returns when it is worth while to ask again: one of the caller's own nodes lives and listens no
-   * more, for another daemon takes its place.
+   * Pauses before a retry if a local node appears to be restarting, that is, its process is alive
+   * but not listening.
    *
-   * @throws Failure when there is none, or not in time
+   * @throws Failure if no node is restarting or the deadline has passed
    */
   private void awaitSuccessor(List<String> failures, long deadline) {
     boolean comes =
@@ -233,7 +233,7 @@ public final class Client implements AutoCloseable {
     pause(PAUSE_MILLIS);
   }
 
-  /** Whether the machine's node has a successor, which is asked from now on. */
+  /** Logs in to the local multi-user node again and adopts its address. Returns true on success. */
   private synchronized boolean isMetAgain() {
     Optional<Pass> pass = found == Found.MACHINE ? keys.anotherPass() : Optional.empty();
     pass.ifPresent(
@@ -245,8 +245,8 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Repeats what a busy node has refused, for as long as an answer may take. That the home of what
-   * is asked about is away is an answer to a question: it may stay away.
+   * Retries until the timeout while the node reports that it is busy. A read that fails because the
+   * job's home is unreachable is not retried, since the outage may be long.
    */
   private Response patiently(Request request) throws IOException {
     long deadline = nanoTime.getAsLong() + timeout.toNanos();
@@ -254,7 +254,7 @@ public final class Client implements AutoCloseable {
     while (true) {
       Response answer = exchange(current(), request);
       if (found == Found.MACHINE && answer.status() == UNAUTHORISED && !isKnownAnew) {
-        isKnownAnew = keys.anotherPass().isPresent(); // the cluster's key has been changed
+        isKnownAnew = keys.anotherPass().isPresent(); // the cluster key may have been rotated
         if (isKnownAnew) {
           continue;
         }
@@ -281,14 +281,14 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Submits. When the outcome is unknown it is repeated, and only to the same home: the request
-   * carries a key by which that home knows it again.
+   * Submits a job. If the outcome is unknown, retries only with the same home, which deduplicates
+   * the request by its idempotency key.
    */
   public Response submit(Request request) {
     return submit(request, null);
   }
 
-  /** From when a node has named a home on, the job is for that one alone, whoever passes it on. */
+  /** After a redirect, pins the submission to that home, whichever node forwards it. */
   private Response submit(Request request, String home) {
     Response answer = give(home == null ? request : request.withQuery("home=" + home), home);
     return answer.status() == ELSEWHERE ? submit(request, answer.json().text("home")) : answer;
@@ -340,7 +340,7 @@ public final class Client implements AutoCloseable {
             return answer;
           }
         } catch (IOException stillUnknown) {
-          // The next round tries again.
+          // Retry in the next round.
         }
       }
       pause(PAUSE_MILLIS);
@@ -348,7 +348,10 @@ public final class Client implements AutoCloseable {
     throw untold(request, home, first.toString(), maybeSecure(first));
   }
 
-  /** A node that keeps no jobs would give it to another home the next time. */
+  /**
+   * Reports a submission whose outcome is unknown. The hint names the home, because a node that
+   * stores no jobs could redirect a second submission to a different one.
+   */
   private static Failure untold(Request request, String home, String asked, String more) {
     return new Failure(
         Failure.UNREACHED,
@@ -366,7 +369,7 @@ public final class Client implements AutoCloseable {
 
   private static void pause(long millis) {
     try {
-      // sleeps because the node asked for it, or is being restarted
+      // sleeps because the node requested a delay or is restarting
       Thread.sleep(millis);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -391,7 +394,7 @@ public final class Client implements AutoCloseable {
       } catch (java.net.SocketTimeoutException tooSlow) {
         throw tooSlow;
       } catch (IOException closed) {
-        // The node may have closed it just then: once more with a new one.
+        // The node may have just closed the idle connection. Retry on a new one.
         unknown = closed;
       }
     }
@@ -417,7 +420,10 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  /** Whether {@link #connection} leads there, and the node knows the request if it comes twice. */
+  /**
+   * True if the request is safe to resend and {@link #connection} is open to the endpoint. Takes a
+   * connection from the pool if necessary.
+   */
   private boolean isKept(Endpoint endpoint, Request request) {
     if (!request.repeatable() && !request.isKeyed()) {
       return false;
@@ -432,31 +438,31 @@ public final class Client implements AutoCloseable {
   }
 
   /**
-   * Asks {@link #current} for a stream, over a connection of its own.
+   * Opens a streaming response from {@link #current} on a dedicated connection.
    *
-   * @param silence how long nothing may come before the connection counts as broken
-   * @throws IOException if it can't be reached, also while the stream is read
-   * @throws Failure what the node said was wrong
+   * @param silence how long the stream may be idle before the connection is considered broken
+   * @throws IOException if the node is unreachable; reads from the stream throw it too
+   * @throws Failure if the node returns an error
    */
   public InputStream receive(Request request, Duration silence) throws IOException {
     return open().receive(request, keys.token(), silence);
   }
 
   /**
-   * Begins to send a stream to {@link #current}, over a connection of its own.
+   * Opens a streaming request to {@link #current} on a dedicated connection.
    *
-   * @throws IOException if it can't be reached, also while the stream is written
+   * @throws IOException if the node is unreachable; writes to the stream throw it too
    */
   public ChunkedOutput send(Request request) throws IOException {
     return open().send(request, keys.token());
   }
 
   /**
-   * Puts what may be too large for memory below {@code /mosey/v1} of {@link #current}, over a
-   * connection of its own.
+   * Streams a PUT body to a path under {@code /mosey/v1} of {@link #current}, on a dedicated
+   * connection.
    *
-   * @param length of the body, which ends then
-   * @throws IOException what reading the body threw, or that the node can't be reached
+   * @param length the number of bytes to send
+   * @throws IOException if the body cannot be read or the node is unreachable
    */
   public Response upload(String path, InputStream body, long length) throws IOException {
     Request request = Request.put(path, length).patient(UPLOAD_PATIENCE);
@@ -482,7 +488,7 @@ public final class Client implements AutoCloseable {
     return HttpConnection.open(endpoint.address(), endpoint.secure() ? tls() : null);
   }
 
-  /** From now on the next of {@link #endpoints} is {@link #current}. */
+  /** Advances {@link #current} to the next of the {@link #endpoints}. */
   public synchronized void next() {
     current = (current + 1) % endpoints.size();
   }
@@ -504,7 +510,7 @@ public final class Client implements AutoCloseable {
     };
   }
 
-  /** What a node that only speaks HTTPS does to plain HTTP looks like one that went away. */
+  /** Suggests HTTPS, because an HTTPS-only node looks unreachable to a plain HTTP client. */
   private static String maybeSecure(Endpoint endpoint) {
     boolean loopback = endpoint.host().startsWith("127.") || endpoint.host().equals("localhost");
     return endpoint.secure() || loopback
@@ -512,7 +518,7 @@ public final class Client implements AutoCloseable {
         : "; or try https://" + endpoint.authority() + ", since remote nodes use HTTPS";
   }
 
-  /** Whether the node's certificate is another than the key directory has. */
+  /** True if the handshake failed because the node's certificate is not the pinned one. */
   private static boolean hasAnotherKey(SSLException failure) {
     Throwable cause = failure;
     while (cause != null && !(cause instanceof CertificateException)) {

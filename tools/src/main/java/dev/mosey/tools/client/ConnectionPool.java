@@ -7,19 +7,19 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Connections over which another command may go on: commands that come one after the other through
- * the tools' server spare their node most of the work that it has with a new one.
+ * Keeps idle connections so that consecutive commands in the resident tool server can reuse them.
+ * This saves the node the cost of setting up a connection for each command.
  */
 final class ConnectionPool {
-  /** Those of this process. */
+  /** The process-wide pool. */
   static final ConnectionPool SHARED = new ConnectionPool(System::nanoTime);
 
-  /** A node closes them later than that: {@code pekko.http.server.idle-timeout}. */
+  /** Shorter than the node's {@code pekko.http.server.idle-timeout}. */
   private static final long LONGEST_NANOS = 30_000_000_000L;
 
   private static final int EACH_MOST = 8;
 
-  /** Who is asked, and by which token: for another one the node would have to prove itself anew. */
+  /** The token is part of the key because the node must be verified again for a different token. */
   private record To(Endpoint address, String token) {}
 
   private record Idle(HttpConnection connection, long sinceNanos) {}
@@ -31,14 +31,14 @@ final class ConnectionPool {
     this.nanoTime = nanoTime;
   }
 
-  /** One that was kept, which the node may have closed since; null when there is none. */
+  /** Returns an idle connection, which the node may have closed in the meantime, or null. */
   synchronized HttpConnection take(Endpoint endpoint, String token) {
     closeOld();
     Deque<Idle> kept = idle.get(new To(endpoint.address(), token));
     return kept == null || kept.isEmpty() ? null : kept.pop().connection();
   }
 
-  /** Keeps it, if it is fit for another request and there are not many already; else closes it. */
+  /** Returns a connection to the pool, or closes it if it is not reusable or the pool is full. */
   synchronized void keep(HttpConnection connection, String token) {
     closeOld();
     Deque<Idle> kept =

@@ -3,12 +3,12 @@ package dev.mosey.tools.client;
 import dev.mosey.protocol.option.Failure;
 
 /**
- * Where a node answers.
+ * The address of a node's HTTP API.
  *
- * @param secure whether by https
- * @param host name or address
- * @param port of its HTTP interface
- * @param node its name, or null when not known
+ * @param secure true for HTTPS
+ * @param host the host name or IP address
+ * @param port the HTTP port
+ * @param node the node name, or null if unknown
  */
 public record Endpoint(boolean secure, String host, int port, String node) {
   private static final int PORT_DEFAULT = 7626;
@@ -17,7 +17,7 @@ public record Endpoint(boolean secure, String host, int port, String node) {
   /**
    * Parses {@code http://HOST:PORT}, {@code https://HOST:PORT} or {@code HOST[:PORT]}.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the address is invalid
    */
   public static Endpoint parse(String url, String node) {
     String rest = url;
@@ -55,12 +55,12 @@ public record Endpoint(boolean secure, String host, int port, String node) {
     }
   }
 
-  /** The same without the node's name, which not everybody knows. */
+  /** Returns a copy without the optional node name, for comparing addresses. */
   Endpoint address() {
     return new Endpoint(secure, host, port, null);
   }
 
-  /** What the header Host says. */
+  /** Returns the value of the Host header. */
   String authority() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }

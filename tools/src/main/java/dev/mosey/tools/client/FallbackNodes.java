@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Who may be asked in the place of a node that is gone: any other shows the whole cluster. */
+/** Selects the nodes that a client can fail over to. Any node can answer for the whole cluster. */
 public final class FallbackNodes {
   private static final int MOST = 8;
   private static final Set<String> LOOPBACK = Set.of("127.0.0.1", "localhost", "::1");
@@ -14,13 +14,13 @@ public final class FallbackNodes {
   private FallbackNodes() {}
 
   /**
-   * The addresses of other nodes that may be asked instead. The token must go to nodes of this
-   * cluster only: over HTTPS they prove to be that; without it only nodes of this very machine may
-   * be asked, since 127.0.0.1 of a node elsewhere is some other program here.
+   * Returns the endpoints of suitable fallback nodes. The token must only be sent to cluster
+   * members. HTTPS authenticates them; plain HTTP is allowed only for nodes on this machine,
+   * because a remote node's loopback address would reach an unrelated local program.
    *
-   * @param answering the name of the node that listed them
-   * @param nodes as {@code GET /nodes} has them
-   * @param asked where that node answered
+   * @param answering the name of the node that returned the list
+   * @param nodes the items of {@code GET /nodes}
+   * @param asked the endpoint that was queried
    */
   public static List<Endpoint> of(String answering, List<JsonValue> nodes, Endpoint asked) {
     String here = null;
@@ -45,7 +45,7 @@ public final class FallbackNodes {
           others.add(endpoint);
         }
       } catch (Failure noAddress) {
-        // Then it can't be asked.
+        // Skip a node with an invalid address.
       }
     }
     return others;

@@ -3,23 +3,22 @@ package dev.mosey.tools.client;
 import dev.mosey.protocol.option.Failure;
 import dev.mosey.tools.CommandContext;
 
-/** A home that is away comes back or not: what follows it says so, once, and goes on asking. */
+/** Lets a polling command wait out an unreachable home, with one warning per outage. */
 public final class HomeOutage {
   private static final long PAUSE_MILLIS = 1_000;
 
   private final CommandContext run;
   private boolean said;
 
-  /** Of the home that this run follows. */
   public HomeOutage(CommandContext run) {
     this.run = run;
   }
 
   /**
-   * Says what the answer does, the first time, and pauses; false when it is no such answer: then
-   * the home is back.
+   * If the response says that the home is unreachable, pauses and returns true so that the caller
+   * retries. Prints a warning at the start of an outage.
    *
-   * @param before what must happen before something is said
+   * @param before runs before the warning is printed
    */
   public boolean goesOn(Response answer, Runnable before) {
     if (!answer.isAway()) {
@@ -32,7 +31,7 @@ public final class HomeOutage {
       said = true;
     }
     try {
-      // sleeps because the home is away and nothing tells when it is back
+      // sleeps because there is no notification when the home is reachable again
       Thread.sleep(PAUSE_MILLIS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

@@ -22,15 +22,17 @@ import java.util.Map;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * One connection to a node, for one request after the other. Plain HTTP/1.1 by hand: {@code
- * java.net.http} takes longer to load than a whole tool may.
+ * An HTTP/1.1 connection to a node that handles one request at a time. It uses sockets directly
+ * because loading {@code java.net.http} takes longer than a whole command should.
  */
 final class HttpConnection implements AutoCloseable {
   private static final int CONNECT_MILLIS = 2_000;
   private static final int LINE_MOST = 16 * 1024;
   private static final int CHUNK_BYTES = 1 << 16;
 
-  /** Whose jobs are "mine", also on a node that somebody else has started. */
+  /**
+   * Tells the node which user's jobs the "mine" filter selects, even if another user runs the node.
+   */
   private static final String USER = UserName.ofThisProcess();
 
   private final Endpoint endpoint;
@@ -50,10 +52,10 @@ final class HttpConnection implements AutoCloseable {
   }
 
   /**
-   * Connects.
+   * Connects to an endpoint.
    *
-   * @param tls used when the endpoint is secure
-   * @throws IOException nothing has been sent then
+   * @param tls the socket factory, used only for HTTPS
+   * @throws IOException if connecting fails, in which case nothing has been sent
    */
   static HttpConnection open(Endpoint endpoint, SSLSocketFactory tls) throws IOException {
     SocketChannel channel = SocketChannel.open();
@@ -72,7 +74,7 @@ final class HttpConnection implements AutoCloseable {
     }
   }
 
-  /** Addresses as numbers are by far the most, and need no resolver. */
+  /** Bypasses the resolver for loopback, which is by far the most common address. */
   private static InetAddress address(String host) throws UnknownHostException {
     if (host.equals("127.0.0.1") || host.equals("localhost")) {
       return InetAddress.getByAddress(host, new byte[] {127, 0, 0, 1});
@@ -80,17 +82,16 @@ final class HttpConnection implements AutoCloseable {
     return InetAddress.getByName(host);
   }
 
-  /** To whom. */
   Endpoint to() {
     return endpoint;
   }
 
-  /** Whether another request can be sent over it. */
+  /** True if the connection can carry another request. */
   boolean usable() {
     return usable;
   }
 
-  /** Whether the node has not closed it yet: between two requests there is nothing to be read. */
+  /** Checks that the node has not closed the connection. An idle connection has nothing to read. */
   boolean isOpen() {
     try {
       channel.configureBlocking(false);
@@ -103,11 +104,11 @@ final class HttpConnection implements AutoCloseable {
   }
 
   /**
-   * Sends and waits for the answer.
+   * Sends a request and waits for the response.
    *
-   * @param token of the cluster, or null
-   * @param timeout until the first byte and between any two
-   * @throws IOException whether the request was obeyed is not known then
+   * @param token the bearer token, or null
+   * @param timeout the timeout for each read
+   * @throws IOException if the exchange fails, in which case the request may have been executed
    */
   Response exchange(Request request, String token, Duration timeout) throws IOException {
     usable = false;
@@ -132,11 +133,11 @@ final class HttpConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a request whose body comes from a stream, and waits for the answer. A node that refuses
-   * it may say so before it has all of it.
+   * Sends a request body from a stream and waits for the response. A node may reject the request
+   * before it has read the whole body.
    *
-   * @param length of the body, as the request's head says
-   * @throws IOException also what reading the stream threw
+   * @param length the body length declared in the request headers
+   * @throws IOException if the exchange fails or the stream cannot be read
    */
   Response upload(Request request, String token, Duration timeout, InputStream body, long length)
       throws IOException {
@@ -165,10 +166,10 @@ final class HttpConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a question whose answer is a stream; nothing else can be asked over this connection.
+   * Sends a request and returns its streaming response. The connection cannot be reused.
    *
-   * @param silence how long nothing may come before the connection counts as broken
-   * @throws Failure what the node said was wrong
+   * @param silence how long the stream may be idle before the connection is considered broken
+   * @throws Failure if the node returns an error
    */
   InputStream receive(Request request, String token, Duration silence) throws IOException {
     usable = false;
@@ -185,7 +186,7 @@ final class HttpConnection implements AutoCloseable {
     return new ChunkedInput(in, this);
   }
 
-  /** Begins a request whose body is a stream; its answer is never read. */
+  /** Starts a request with a streaming body. The response is never read. */
   ChunkedOutput send(Request request, String token) throws IOException {
     usable = false;
     Request chunked = request.with("Transfer-Encoding", "chunked");
@@ -296,7 +297,9 @@ final class HttpConnection implements AutoCloseable {
     return text.endsWith("\r") ? text.substring(0, text.length() - 1) : text;
   }
 
-  /** Ends it without a word, from any thread: whoever reads or writes fails. */
+  /**
+   * Closes the channel abruptly, which fails pending reads and writes. Callable from any thread.
+   */
   void abort() throws IOException {
     channel.close();
   }
@@ -306,7 +309,7 @@ final class HttpConnection implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException ignored) {
-      // Nothing is pending: every answer has been read whole.
+      // Nothing is lost, because every response has been read completely.
     }
   }
 }

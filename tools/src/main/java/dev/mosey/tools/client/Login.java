@@ -20,28 +20,28 @@ import java.util.concurrent.ConcurrentHashMap;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Who has no key of a cluster is known to the machine's own node, where several people share that:
- * the kernel says who connects to its socket.
+ * Obtains a token from the local multi-user node for a user who has no cluster key. The node
+ * identifies the user by the peer credentials of its Unix socket.
  */
 final class Login {
-  /** Long enough for any command; who goes on longer logs in again. */
+  /** Enough for most commands. Longer ones log in again. */
   private static final Duration USUAL = Duration.ofHours(1);
 
   private static final Duration LEFT_LEAST = Duration.ofMinutes(5);
 
-  /** A node that is replaced by its successor listens again within this time. */
+  /** A restarting node is expected to listen again within this time. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private static final long PAUSE_MILLIS = 100;
 
-  /** Of this process, by the socket; another file there is another daemon's. */
+  /** Credentials by socket path. An entry is stale once a new daemon has recreated the socket. */
   private static final Map<Path, Kept> KEPT = new ConcurrentHashMap<>();
 
   private record Kept(Object file, Pass pass) {}
 
   private Login() {}
 
-  /** The pass that this process has already, or a new one; empty when no shared node is here. */
+  /** Returns a cached or new credential, or empty if there is no local multi-user node. */
   static Optional<Pass> of(Caller caller) {
     Path socket = socket(caller);
     Kept kept = KEPT.get(socket);
@@ -53,7 +53,7 @@ final class Login {
     return again(caller);
   }
 
-  /** A new one, in the place of what this process has. */
+  /** Logs in again and replaces the cached credential. */
   static Optional<Pass> again(Caller caller) {
     Path socket = socket(caller);
     Object file = file(socket);
@@ -63,7 +63,7 @@ final class Login {
     return pass;
   }
 
-  /** One that lives so long, for use elsewhere. */
+  /** Returns an uncached credential with the given lifetime, for use outside this process. */
   static Optional<Pass> lasting(Caller caller, Duration life) {
     return ask(socket(caller), life);
   }
@@ -73,7 +73,7 @@ final class Login {
     return set == null ? Path.of(Pass.SOCKET) : caller.file(set);
   }
 
-  /** Which file it is: a node that starts makes a new one. */
+  /** Identifies the socket file, which a node recreates on every start. */
   private static Object file(Path socket) {
     try {
       return Files.getAttribute(socket, "unix:ino") + " " + Files.getLastModifiedTime(socket);
@@ -101,7 +101,9 @@ final class Login {
     return Optional.empty();
   }
 
-  /** Whoever else listened there would learn nothing, but could give out another node's address. */
+  /**
+   * Requires root to own the socket. An impostor could otherwise direct the caller to another node.
+   */
   private static void checkRoot(Path socket, SocketChannel channel) throws IOException {
     boolean isRoots = Integer.valueOf(0).equals(Files.getAttribute(socket, "unix:uid"));
     String listener = channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
@@ -133,7 +135,7 @@ final class Login {
 
   private static boolean pause() {
     try {
-      // sleeps because nothing tells when the node's successor listens
+      // sleeps because there is no notification when the restarted node listens
       Thread.sleep(PAUSE_MILLIS);
       return true;
     } catch (InterruptedException interrupted) {

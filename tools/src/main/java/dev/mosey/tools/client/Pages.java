@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Lists that come in parts. */
+/** Fetches paginated lists from the node API. */
 public final class Pages {
-  /** Rows of the first page; how long they are says how many the next ones may have. */
+  /** The size of the first page. Later pages are sized from the average row length. */
   private static final int FIRST = 500;
 
-  /** What a node gives at most. */
+  /** The largest page that a node returns. */
   private static final int ROWS_MOST = 10_000;
 
   private static final int BYTES_MOST = 4 << 20;
@@ -22,10 +22,10 @@ public final class Pages {
   private Pages() {}
 
   /**
-   * A whole list as one value with {@code items}, {@code incomplete} and {@code notes}.
+   * Fetches all pages and merges their {@code items}, {@code incomplete} and {@code notes}.
    *
-   * @param path with a query
-   * @param most how many items at most; when there are more, {@code next} says so
+   * @param path the path and query
+   * @param most the maximum number of items; {@code next} is set if there are more
    */
   public static JsonValue.Members all(Client client, String path, long most) {
     List<JsonValue> items = new ArrayList<>();
@@ -49,9 +49,9 @@ public final class Pages {
   }
 
   /**
-   * Gives the pages of a list as they come, for what is too long for memory.
+   * Passes each page to the consumer, for lists that may not fit in memory.
    *
-   * @return where the next would begin, or null when that was all
+   * @return the cursor of the next page, or null if the list is complete
    */
   public static String each(Client client, String path, long most, Consumer<JsonValue> reader) {
     long read = 0;
@@ -72,12 +72,12 @@ public final class Pages {
     return next;
   }
 
-  /** For a query or a path. */
+  /** URL-encodes text for a query or path. */
   public static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
-  /** Adds {@code name=value&} to a query; nothing for null. */
+  /** Appends {@code name=value&} to a query unless the value is null. */
   public static void add(StringBuilder query, String name, String value) {
     if (value != null) {
       query.append(name).append('=').append(encode(value)).append('&');

@@ -6,29 +6,29 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Who listens on a port of this machine, as the kernel says. */
+/** Looks up in {@code /proc/net} which user listens on a local TCP port. */
 final class PortOwner {
   private static final List<Path> SOCKETS =
       List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
 
-  /** This machine's own address, also as one of IPv6, or all of them. */
+  /** Matches 127.0.0.1, its IPv4-mapped IPv6 form and the wildcard address. */
   private static final Pattern LOCAL = Pattern.compile("([0F]*0100007F|0+):.*");
 
   private static final String LISTENS = "0A";
   private static final int STATE = 3;
   private static final int USER = 7;
 
-  /** Below are root and the users of services. */
+  /** Lower UIDs belong to root and system accounts. */
   private static final long FIRST_PERSON = 1000;
 
-  /** Who has no number in this namespace. */
+  /** The UID shown for a user who is not mapped in this user namespace. */
   private static final long UNKNOWN = 65534;
 
   private PortOwner() {}
 
   /**
-   * Whether another person has that port of 127.0.0.1: one who was quicker than the node that is
-   * usually there would be given the cluster's token.
+   * True if another regular user listens on this loopback port. Without this check, a user who
+   * bound the node's port first would receive the cluster token.
    */
   static boolean isSomebodyElses(int port) {
     try {

@@ -7,14 +7,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * One request.
+ * An HTTP request to a node.
  *
- * @param method as in HTTP
- * @param target path and query, from the root
- * @param headers beside those that each request has
- * @param body null for none
- * @param list a file that is sent behind the body, and a brace behind that; or null
- * @param patience how much longer than usual an answer may take
+ * @param method the HTTP method
+ * @param target the absolute path and query
+ * @param headers headers in addition to the standard ones
+ * @param body the body, or null
+ * @param list a file to send after the body, followed by a closing brace; or null
+ * @param patience time added to the normal response timeout
  */
 public record Request(
     String method,
@@ -25,17 +25,17 @@ public record Request(
     Duration patience) {
   private static final String PREFIX = "/mosey/v1";
 
-  /** Asks for something below {@code /mosey/v1}. */
+  /** Creates a GET request for a path under {@code /mosey/v1}. */
   public static Request get(String path) {
     return new Request("GET", PREFIX + path, Map.of(), null, null, Duration.ZERO);
   }
 
-  /** Asks for something from the root: what Pekko Management serves. */
+  /** Creates a GET request for an absolute path, such as a Pekko Management route. */
   public static Request at(String target) {
     return new Request("GET", target, Map.of(), null, null, Duration.ZERO);
   }
 
-  /** Sends something below {@code /mosey/v1}; the body is JSON. */
+  /** Creates a request with a JSON body for a path under {@code /mosey/v1}. */
   public static Request send(String method, String path, Object json) {
     return new Request(
         method,
@@ -46,36 +46,36 @@ public record Request(
         Duration.ZERO);
   }
 
-  /** Sends bytes to something below {@code /mosey/v1}. */
+  /** Creates a request with a binary body for a path under {@code /mosey/v1}. */
   public static Request raw(String method, String path, Map<String, String> headers, byte[] body) {
     return new Request(method, PREFIX + path, headers, body, null, Duration.ZERO);
   }
 
-  /** Announces so many bytes for something below {@code /mosey/v1}. */
+  /** Creates a PUT request under {@code /mosey/v1} whose body is streamed separately. */
   static Request put(String path, long length) {
     Map<String, String> headers =
         Map.of("Content-Type", "application/octet-stream", "Content-Length", Long.toString(length));
     return new Request("PUT", PREFIX + path, headers, null, null, Duration.ZERO);
   }
 
-  /** The same without a body of its own, for {@link Client#send}. */
+  /** Returns a copy without body or headers, for {@link Client#send}. */
   public Request streamed() {
     return new Request(method, target, Map.of(), null, null, patience);
   }
 
-  /** Only whether it is there. */
+  /** Returns a HEAD request for the same target. */
   public Request head() {
     return new Request("HEAD", target, headers, null, null, patience);
   }
 
-  /** With one header more. */
+  /** Returns a copy with an additional header. */
   public Request with(String name, String value) {
     Map<String, String> more = new LinkedHashMap<>(headers);
     more.put(name, value);
     return new Request(method, target, more, body, list, patience);
   }
 
-  /** With one member more of the object that is sent: the value that this file has as JSON. */
+  /** Returns a copy whose JSON body has an additional member, streamed from a JSON file. */
   public Request with(String member, Path value) {
     String open = new String(body, StandardCharsets.UTF_8).replaceFirst("}$", "");
     String comma = open.length() == 1 ? "" : ",";
@@ -83,28 +83,26 @@ public record Request(
     return new Request(method, target, headers, begin, value, patience);
   }
 
-  /** With more time to answer. */
+  /** Returns a copy that allows extra time for the response. */
   public Request patient(Duration more) {
     return new Request(method, target, headers, body, list, more);
   }
 
-  /** With one query parameter more. */
+  /** Returns a copy with an additional query parameter. */
   Request withQuery(String pair) {
     String longer = target + (target.indexOf('?') < 0 ? "?" : "&") + pair;
     return new Request(method, longer, headers, body, list, patience);
   }
 
-  /** Whether it changes nothing. */
   boolean isQuestion() {
     return method.equals("GET") || method.equals("HEAD");
   }
 
-  /** Whether the node that has taken it knows it again by its key. */
+  /** True if the receiving node can deduplicate the request by its key. */
   boolean isKeyed() {
     return headers.containsKey("Idempotency-Key");
   }
 
-  /** Whether sending it twice does what sending it once does. */
   boolean repeatable() {
     return isQuestion() || method.equals("PUT");
   }

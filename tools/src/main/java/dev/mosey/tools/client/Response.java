@@ -7,27 +7,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * What a node answered.
+ * An HTTP response from a node.
  *
- * @param from which node
- * @param status as in HTTP
- * @param headers by name in lower case
- * @param body its bytes
+ * @param from the node that responded
+ * @param status the HTTP status code
+ * @param headers the headers, keyed by lower-case name
+ * @param body the raw body
  */
 public record Response(Endpoint from, int status, Map<String, String> headers, byte[] body) {
   private static final int ERROR = 400;
 
-  /** Whether it is no error. */
+  /** True if the status is below 400. */
   public boolean ok() {
     return status < ERROR;
   }
 
-  /** A header, or null. */
+  /** Returns the header with this lower-case name, or null. */
   public String header(String name) {
     return headers.get(name);
   }
 
-  /** A header's number, or the default. */
+  /** Returns a numeric header, or the default if it is missing or invalid. */
   public long number(String name, long absent) {
     try {
       String text = headers.get(name);
@@ -38,18 +38,18 @@ public record Response(Endpoint from, int status, Map<String, String> headers, b
   }
 
   /**
-   * The value of an answer that is no error.
+   * Parses the body of a successful response.
    *
-   * @throws Failure what the node said was wrong
+   * @throws Failure if the node returned an error
    */
   public JsonValue json() {
     return orFail().parsed();
   }
 
   /**
-   * This answer if it is no error.
+   * Returns this response if it is successful.
    *
-   * @throws Failure what the node said was wrong
+   * @throws Failure if the node returned an error
    */
   public Response orFail() {
     if (ok()) {
@@ -58,12 +58,12 @@ public record Response(Endpoint from, int status, Map<String, String> headers, b
     throw failure();
   }
 
-  /** Whether it says that the home of what was asked about does not answer. */
+  /** True if the request failed because the job's home is unreachable. */
   public boolean isAway() {
     return !ok() && failure().code().equals("away");
   }
 
-  /** What the node said was wrong. */
+  /** Converts an error response to an exception. */
   public Failure failure() {
     JsonValue problem;
     try {

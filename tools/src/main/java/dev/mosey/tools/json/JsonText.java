@@ -21,7 +21,7 @@ public final class JsonText {
   /**
    * Parses one value.
    *
-   * @throws IllegalArgumentException with a sentence that says where it is wrong
+   * @throws IllegalArgumentException if the text is invalid; the message includes the position
    */
   public static JsonValue parse(String text) {
     JsonText reader = new JsonText(text);
@@ -255,7 +255,9 @@ public final class JsonText {
     out.append('"');
   }
 
-  /** Whether half of a pair stands alone here, for a byte that is no text: no UTF-8 has it. */
+  /**
+   * Detects an unpaired surrogate, which represents an undecodable byte and has no UTF-8 encoding.
+   */
   private static boolean isHalf(String text, int at) {
     char c = text.charAt(at);
     return Character.isLowSurrogate(c)
@@ -263,7 +265,7 @@ public final class JsonText {
         : Character.isHighSurrogate(c) && !Character.isSupplementaryCodePoint(text.codePointAt(at));
   }
 
-  /** Whole numbers without a fraction. */
+  /** Formats a number, omitting the fraction of integers. */
   static String number(Number number) {
     double value = number.doubleValue();
     boolean whole = value == Math.rint(value) && Math.abs(value) < 1e15;

@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A JSON value. Reading is forgiving: what is absent or of another kind gives null, an empty list
- * or the default, so that a tool works with an older or newer node.
+ * A JSON value. Accessors are lenient: a missing value or one of another type yields null, an empty
+ * list or the default, so that tools work with older and newer nodes.
  */
 public sealed interface JsonValue {
 
-  /** {@code {...}}, in the order it was written. */
+  /** A JSON object that preserves the order of its members. */
   record Members(Map<String, JsonValue> all) implements JsonValue {
-    /** An empty one, to be filled. */
+    /** Creates an empty, mutable object. */
     public Members() {
       this(new LinkedHashMap<>());
     }
 
-    /** Puts a member, unless the value is null. Takes text, numbers, booleans, lists and values. */
+    /** Sets a member unless the value is null. Accepts the same types as {@link JsonValue#of}. */
     public Members put(String name, Object value) {
       if (value != null) {
         all.put(name, JsonValue.of(value));
@@ -32,7 +32,7 @@ public sealed interface JsonValue {
     }
   }
 
-  /** {@code [...]}. */
+  /** A JSON array. */
   record Items(List<JsonValue> all) implements JsonValue {
     @Override
     public String toString() {
@@ -40,7 +40,7 @@ public sealed interface JsonValue {
     }
   }
 
-  /** A text. */
+  /** A JSON string. */
   record Text(String value) implements JsonValue {
     @Override
     public String toString() {
@@ -48,9 +48,8 @@ public sealed interface JsonValue {
     }
   }
 
-  /** A number, true, false or null, as it is written. */
+  /** A number, boolean or null, stored as its source text. */
   record Plain(String written) implements JsonValue {
-    /** {@code null}. */
     public static final Plain NULL = new Plain("null");
 
     @Override
@@ -59,9 +58,9 @@ public sealed interface JsonValue {
     }
   }
 
-  /** From text, numbers, booleans, maps, lists and values. */
+  /** Converts a string, number, boolean, map, list or null to a JSON value. */
   static JsonValue of(Object value) {
-    // No switch over types, here and below: the first one costs 15 ms at every start of a tool.
+    // This file avoids pattern switches: the first one adds 15 ms to a tool's startup.
     if (value == null) {
       return Plain.NULL;
     }
@@ -87,57 +86,57 @@ public sealed interface JsonValue {
     return new Text(value.toString());
   }
 
-  /** A member, or null value when there is none. */
+  /** Returns a member, or JSON null if it is missing. */
   default JsonValue get(String name) {
     return this instanceof Members members
         ? members.all.getOrDefault(name, Plain.NULL)
         : Plain.NULL;
   }
 
-  /** The items of a list; empty when it is none. */
+  /** Returns the array's items, or an empty list if this is not an array. */
   default List<JsonValue> items() {
     return this instanceof Items items ? items.all : List.of();
   }
 
-  /** The members; empty when it has none. */
+  /** Returns the object's members, or an empty map if this is not an object. */
   default Map<String, JsonValue> members() {
     return this instanceof Members members ? members.all : Map.of();
   }
 
-  /** A member's text, or a number or boolean as it is written; null when absent. */
+  /** Returns a string, number or boolean member as text, or null if it is missing. */
   default String text(String name) {
     return get(name).asText();
   }
 
-  /** A member's text, or the default when absent. */
+  /** Returns a member as text, or the default if it is missing. */
   default String text(String name, String absent) {
     String text = text(name);
     return text == null ? absent : text;
   }
 
-  /** A member's number, or NaN when absent. */
+  /** Returns a numeric member, or NaN if it is missing. */
   default double number(String name) {
     return get(name).asNumber();
   }
 
-  /** A member's texts. */
+  /** Returns the items of an array member as text. */
   default List<String> texts(String name) {
     List<String> texts = new ArrayList<>();
     get(name).items().forEach(item -> texts.add(item.asText()));
     return texts;
   }
 
-  /** Whether a member is true. */
+  /** True if the member is the JSON literal {@code true}. */
   default boolean isTrue(String name) {
     return get(name) instanceof Plain plain && plain.written.equals("true");
   }
 
-  /** Whether a member is there. */
+  /** True if the member is present and not null. */
   default boolean has(String name) {
     return !get(name).isNull();
   }
 
-  /** This value as text; null when it is null, a list or an object. */
+  /** Returns this value as text, or null for JSON null, an array or an object. */
   default String asText() {
     if (this instanceof Text text) {
       return text.value;
@@ -145,12 +144,11 @@ public sealed interface JsonValue {
     return this instanceof Plain plain && !isNull() ? plain.written : null;
   }
 
-  /** Whether it is {@code null}. */
   default boolean isNull() {
     return this instanceof Plain plain && plain.written.equals("null");
   }
 
-  /** This value as number; NaN when it is none. */
+  /** Returns this value as a number, or NaN if it is not one. */
   default double asNumber() {
     try {
       return this instanceof Plain plain ? Double.parseDouble(plain.written) : Double.NaN;

@@ -1,5 +1,5 @@
 /**
- * A small reader and writer of JSON trees: far quicker to start than a mapper, which matters for a
- * tool that lives 50 ms.
+ * A small JSON tree parser and writer. It starts much faster than an object mapper, which matters
+ * for a tool that runs for 50 ms.
  */
 package dev.mosey.tools.json;

@@ -6,18 +6,18 @@ import dev.mosey.protocol.option.Parsed;
 import dev.mosey.tools.Caller;
 import dev.mosey.tools.CommandContext;
 
-/** How to print. */
+/** The output format of a command. */
 public enum OutputFormat {
-  /** For people. */
+  /** A human-readable table. */
   TABLE,
-  /** For people, with more columns. */
+  /** A table with additional columns. */
   WIDE,
   /** One JSON value. */
   JSON,
   /** Ids only. */
   QUIET;
 
-  /** What the options say, else {@code MOSEY_FORMAT}. */
+  /** Returns the format selected by the options, or else by {@code MOSEY_FORMAT}. */
   public static OutputFormat of(Parsed<CommandContext> in, Caller caller) {
     if (in.has(Common.JSON)) {
       return JSON;
@@ -35,7 +35,6 @@ public enum OutputFormat {
     };
   }
 
-  /** Whether people read it. */
   public boolean forPeople() {
     return this == TABLE || this == WIDE;
   }

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A table that fits the terminal: the last column gives way first, then lines are folded. In a pipe
- * each row is one whole line, and no cell is empty, so that {@code awk} counts rows and fields
- * right.
+ * Prints a table that fits the terminal by first narrowing the last column and then folding rows.
+ * In a pipe, each row is one complete line and no cell is empty, so {@code awk} can count rows and
+ * fields.
  */
 public final class Table {
   private static final int LAST_LEAST = 8;
@@ -25,20 +25,20 @@ public final class Table {
     return this;
   }
 
-  /** Adds a column of numbers. */
+  /** Adds a right-aligned column. */
   public Table number(String head) {
     heads.add(head);
     right.add(true);
     return this;
   }
 
-  /** What does not fit into the last column goes on below, instead of being cut. */
+  /** Wraps the last column instead of truncating it. */
   public Table whole() {
     whole = true;
     return this;
   }
 
-  /** Adds a row: as many cells as there are columns; null shows as {@code -}. */
+  /** Adds a row with one cell per column. Null and empty cells are printed as {@code -}. */
   public Table row(List<String> cells) {
     List<String> row = new ArrayList<>();
     for (String cell : cells) {
@@ -53,9 +53,9 @@ public final class Table {
   }
 
   /**
-   * Prints it.
+   * Prints the table to the caller's standard output.
    *
-   * @return whether something was cut
+   * @return true if any cell was truncated
    */
   public boolean print(Caller caller) {
     int[] widths = new int[heads.size()];
@@ -78,7 +78,7 @@ public final class Table {
     return !whole && rows.stream().anyMatch(row -> length(row.get(last)) > widths[last]);
   }
 
-  /** Before which columns a new line begins; narrows the last column to what is left for it. */
+  /** Returns which columns start a new line, and narrows the last column to the remaining width. */
   private static boolean[] fold(int[] widths, int gap, int available) {
     boolean[] folds = new boolean[widths.length];
     int last = widths.length - 1;
@@ -135,7 +135,7 @@ public final class Table {
     text.append('\n');
   }
 
-  /** In lines of at most that width, broken at blanks where there are some. */
+  /** Wraps text to the given width, breaking at spaces where possible. */
   private static String wrapped(String cell, int width, String lineEnd) {
     StringBuilder text = new StringBuilder();
     String rest = cell;
@@ -178,7 +178,7 @@ public final class Table {
     return cell.codePointCount(0, cell.length());
   }
 
-  /** What could move the cursor or break the line is shown as a question mark. */
+  /** Replaces tabs and newlines with spaces, and other control characters with question marks. */
   public static String printable(String text) {
     StringBuilder kept = null;
     for (int i = 0; i < text.length(); i++) {

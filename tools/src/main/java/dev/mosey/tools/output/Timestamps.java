@@ -9,8 +9,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Points in time for people: as {@code date} would show them to the caller, and as {@code --begin}
- * and {@code --since} take them again. Programs get UTC.
+ * Formats timestamps in the caller's time zone, in a form that {@code --begin} and {@code --since}
+ * accept. Machine-readable output stays in UTC.
  */
 public final class Timestamps {
   private static final Pattern UTC =
@@ -21,9 +21,9 @@ public final class Timestamps {
   private Timestamps() {}
 
   /**
-   * A time, or a sentence of a node with times in it, with local ones instead.
+   * Replaces every UTC timestamp in the text with local time.
    *
-   * @param said may be null
+   * @param said the text, or null
    */
   public static String local(String said, ZoneRules zone) {
     return said == null ? null : UTC.matcher(said).replaceAll(found -> local(found, zone));

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
-/** Durations and sizes, as people type and read them. */
+/** Parses and formats human-readable durations and sizes. */
 public final class Units {
   private static final long MINUTE = 60;
   private static final long HOUR = 3600;
@@ -16,11 +16,11 @@ public final class Units {
   private Units() {}
 
   /**
-   * Seconds of {@code 90}, {@code 90s}, {@code 5m}, {@code 2h}, {@code 1d}, {@code 1h30m}, {@code
-   * 500ms}.
+   * Parses a duration such as {@code 90}, {@code 90s}, {@code 1h30m}, {@code 1d} or {@code 500ms}
+   * to seconds.
    *
-   * @param what names it in the message
-   * @throws Failure wrong usage
+   * @param what the option name for the error message
+   * @throws Failure a usage error if the text is invalid
    */
   public static double seconds(String what, String text) {
     double total = 0;
@@ -68,9 +68,9 @@ public final class Units {
   }
 
   /**
-   * MiB of {@code 200}, {@code 200M}, {@code 2G}, {@code 1.5G}, {@code 512K}.
+   * Parses a size such as {@code 200}, {@code 200M}, {@code 1.5G} or {@code 512K} to MiB.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the text is invalid
    */
   public static double megabytes(String what, String text) {
     String number = text;
@@ -88,16 +88,13 @@ public final class Units {
         return value;
       }
     } catch (NumberFormatException notANumber) {
-      // said below
+      // Reported below.
     }
     throw Failure.usage(
         "invalid value '" + text + "' for " + what + ": expected a size", "use 200M or 2G");
   }
 
-  /**
-   * What to say of a size that was hardly meant as it is read: no program fits into a few MiB. Null
-   * where nothing is to be said.
-   */
+  /** Returns a warning if a size without a unit is implausibly small in MiB, otherwise null. */
   public static String doubt(String what, String text) {
     boolean plain = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
     if (!plain || Double.parseDouble(text) >= FEW_MEGABYTES) {
@@ -106,7 +103,9 @@ public final class Units {
     return what + " " + text + " means " + text + " MiB; write " + text + "G for GiB";
   }
 
-  /** As {@code 12s}, {@code 3m12s}, {@code 2h05m}, {@code 4d03h}; {@code -} when not known. */
+  /**
+   * Formats a duration like {@code 12s}, {@code 3m12s} or {@code 4d03h}, or {@code -} if unknown.
+   */
   public static String elapsed(double seconds) {
     if (Double.isNaN(seconds) || seconds < 0) {
       return "-";
@@ -127,13 +126,13 @@ public final class Units {
     return large + largeUnit + (small < 10 ? "0" : "") + small + smallUnit;
   }
 
-  /** With one decimal, without locale. */
+  /** Formats with one decimal place, regardless of the locale. */
   public static String tenths(double value) {
     long tenths = Math.round(value * 10);
     return tenths / 10 + "." + Math.abs(tenths % 10);
   }
 
-  /** With two decimals; {@code -} when not known. */
+  /** Formats with two decimal places, or as {@code -} if unknown. */
   public static String hundredths(double value) {
     if (Double.isNaN(value)) {
       return "-";
@@ -143,7 +142,7 @@ public final class Units {
     return (value < 0 ? "-" : "") + hundredths / 100 + (fraction < 10 ? ".0" : ".") + fraction;
   }
 
-  /** MiB as {@code 200M}, {@code 1.5G}; {@code -} when not known. */
+  /** Formats MiB like {@code 200M} or {@code 1.5G}, or as {@code -} if unknown. */
   public static String size(double megabytes) {
     if (Double.isNaN(megabytes)) {
       return "-";
@@ -156,13 +155,13 @@ public final class Units {
         : tenths(megabytes / 1024 / 1024) + "T";
   }
 
-  /** Seconds since an ISO-8601 time, NaN when absent or malformed. */
+  /** Returns the seconds since an ISO 8601 time, or NaN if the time is null or malformed. */
   public static double since(String time, Instant now) {
     Instant then = instant(time);
     return then == null ? Double.NaN : Duration.between(then, now).toMillis() / 1000.0;
   }
 
-  /** An ISO-8601 time, or null. */
+  /** Parses an ISO 8601 time. Returns null if it is null or malformed. */
   public static Instant instant(String time) {
     try {
       return time == null ? null : Instant.parse(time);

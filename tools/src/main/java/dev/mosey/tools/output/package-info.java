@@ -1,2 +1,2 @@
-/** What people and scripts read: tables, JSON, ids. */
+/** Output formatting for the tools: tables, timestamps, durations and sizes. */
 package dev.mosey.tools.output;

@@ -6,25 +6,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What stands behind {@code :::} at the end of a command, as GNU parallel reads it. */
+/** Parses the {@code :::} and {@code ::::} input sources after a command, as GNU parallel does. */
 final class ArgumentSources {
   private static final String VALUES = ":::";
   private static final String FILES = "::::";
   private static final List<String> SIGNS = List.of(VALUES, VALUES + "+", FILES, FILES + "+");
 
-  /** More than any home takes; what is combined grows fast. */
+  /** Bounds the Cartesian product, which grows quickly. No home accepts more tasks than this. */
   private static final int TASKS_MOST = 1_000_000;
 
   /**
-   * Values, one after the other.
+   * One list of input values.
    *
-   * @param linked whether the first belongs to the first of the source before, and so on
+   * @param linked true to pair the values with those of the previous source instead of combining
+   *     them
    */
   record Source(boolean linked, List<String> values) {}
 
   private ArgumentSources() {}
 
-  /** Where the first of them begins; the number of words when there is none. */
+  /** Returns the index of the first separator, or the number of arguments if there is none. */
   static int begin(List<String> words) {
     return IntStream.range(0, words.size())
         .filter(i -> SIGNS.contains(words.get(i)))
@@ -32,7 +33,7 @@ final class ArgumentSources {
         .orElse(words.size());
   }
 
-  /** Whether one of these is standard input. */
+  /** True if any source is standard input. */
   static boolean readInput(List<String> words) {
     boolean files = false;
     for (String word : words) {
@@ -44,7 +45,7 @@ final class ArgumentSources {
     return false;
   }
 
-  /** The sources that these words name; files are read. */
+  /** Parses the sources and reads those that are files. */
   static List<Source> read(CommandContext run, List<String> words) {
     List<Source> sources = new ArrayList<>();
     int at = 0;
@@ -67,7 +68,9 @@ final class ArgumentSources {
     return sources;
   }
 
-  /** The values of each task: every combination, of which the last source changes fastest. */
+  /**
+   * Returns the values of each task: the Cartesian product, with the last source varying fastest.
+   */
   static List<List<String>> combined(List<Source> sources) {
     List<List<List<String>>> groups = new ArrayList<>();
     for (Source source : sources) {

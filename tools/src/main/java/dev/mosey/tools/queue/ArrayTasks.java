@@ -9,13 +9,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The elements of arrays that were named. */
+/** Expands job arrays into their tasks. */
 final class ArrayTasks {
   private static final int AT_ONCE = 100;
 
   private ArrayTasks() {}
 
-  /** The ids of a job's elements; its own when it has none. */
+  /** Returns the ids of an array's tasks, or the job's own id if it is not an array. */
   static List<String> ids(JsonValue job) {
     String id = job.text("id");
     String range = job.text("array");
@@ -30,7 +30,10 @@ final class ArrayTasks {
     return ids;
   }
 
-  /** Asks for named jobs and elements; a page with {@code items}, {@code incomplete}, notes. */
+  /**
+   * Fetches jobs and tasks by id, as a page with {@code items}, {@code incomplete} and {@code
+   * notes}.
+   */
   static JsonValue.Members named(CommandContext run, List<String> ids) {
     List<JsonValue> items = new ArrayList<>();
     List<String> incomplete = new ArrayList<>();
@@ -52,7 +55,7 @@ final class ArrayTasks {
         .put("notes", notes.isEmpty() ? null : notes);
   }
 
-  /** The same page with each array replaced by its elements. */
+  /** Returns a copy of the page in which each array is replaced by its tasks. */
   static JsonValue.Members opened(CommandContext run, JsonValue.Members page) {
     List<String> ids = new ArrayList<>();
     page.get("items").items().forEach(job -> ids.addAll(ids(job)));

@@ -11,19 +11,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Jobs that were cancelled because one before them had not done well. */
+/** Finds jobs that were cancelled because a job they depend on did not succeed. */
 final class CancelledDependents {
   private static final long LOOKED_AT_MOST = 10_000;
 
   private CancelledDependents() {}
 
-  /** Says which there are, and how to take them along. */
+  /** Prints the dependents that remain cancelled, with a hint on how to retry them. */
   static void say(CommandContext run, List<String> ids) {
     List<String> followers;
     try {
       followers = of(run, ids);
     } catch (Failure unknown) {
-      return; // what was asked for is done
+      return; // the retry itself has succeeded
     }
     if (!followers.isEmpty()) {
       String them = String.join(" ", followers);
@@ -39,14 +39,14 @@ final class CancelledDependents {
     }
   }
 
-  /** Those of these jobs, and those of the followers, in the order in which they were submitted. */
+  /** Returns the direct and transitive cancelled dependents of the jobs, in submission order. */
   static List<String> of(CommandContext run, List<String> ids) {
     Set<String> before = new HashSet<>();
-    // An element is a part of what others wait for.
+    // Dependencies refer to whole jobs, so strip the task index.
     ids.forEach(id -> before.add(id.replaceFirst("^([^.]*\\.[^.]*)\\..*", "$1")));
     JsonValue page = Pages.all(run.client(), "/history?mine=true&state=cancelled", LOOKED_AT_MOST);
     List<JsonValue> cancelled = new ArrayList<>(page.get("items").items());
-    // Only what was there can be waited for, so that one look at each is enough.
+    // A job can only depend on earlier jobs, so one pass in submission order is enough.
     cancelled.sort(Comparator.comparing(job -> job.text("submitted", "")));
     List<String> followers = new ArrayList<>();
     for (JsonValue job : cancelled) {

@@ -4,18 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cuts the values of many tasks into chunks, so that a program begins once for several of them.
- * Towards the end they become smaller, so that all nodes are done at about the same time. Pure.
+ * Groups input values into chunks so that one program run handles several values. Chunks shrink
+ * towards the end, so that all nodes finish at about the same time.
  */
 final class Chunks {
   private Chunks() {}
 
   /**
-   * The size of each.
+   * Returns the size of each chunk.
    *
-   * @param series how many values belong together; no chunk has some of two of them
-   * @param most values of one chunk
-   * @param atOnce how many chunks run at the same time
+   * @param series the sizes of the value groups; a chunk never spans two groups
+   * @param most the maximum number of values per chunk
+   * @param atOnce how many chunks run concurrently
    */
   static List<Integer> sizes(List<Integer> series, int most, int atOnce) {
     List<Integer> sizes = new ArrayList<>();

@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * The list of {@code --each-line}: what each task is given. An empty line gives nothing, and a task
- * for it would do to a whole directory what it does to each file in it.
+ * Reads the input list of {@code --each-line}, with one entry per task. Empty lines are skipped,
+ * because an empty file name could make a task act on the whole directory.
  */
 final class EntryList {
-  /** As a spreadsheet saves a cell that needs it: quotes within it are doubled. */
+  /** Matches a quoted CSV cell, in which embedded quotes are doubled. */
   private static final Pattern CELL = Pattern.compile("\"(?:[^\"]++|\"\")*+\"?");
 
   private static final Pattern EMPTY_CELLS = Pattern.compile("(?:\t+|,+|;+)$");
@@ -36,14 +36,14 @@ final class EntryList {
     this.directory = new SubmitFiles(run).directory(run.in().text(SubmitOptions.CWD));
   }
 
-  /** The entries; each is one line, or ends with a zero byte where that was asked for. */
+  /** Reads all entries, which are lines or, with {@code --null}, NUL-terminated strings. */
   List<String> read() {
     List<String> entries = new ArrayList<>();
     read(entries::add);
     return entries;
   }
 
-  /** Gives them one by one: all of them may be more than fits into memory. */
+  /** Passes the entries to the consumer one at a time, because they may not all fit in memory. */
   void read(Consumer<String> reader) {
     int[] count = {0};
     Consumer<String> counting =
@@ -61,11 +61,11 @@ final class EntryList {
     }
   }
 
-  /** What is noticed of the lines while they are read. */
+  /** Reads line-separated entries and warns about likely mistakes. */
   private final class Lines {
     private final Consumer<String> reader;
 
-    /** What is a program for a shell may have any quotes. */
+    /** False if the entries are shell commands, which may contain any quoting. */
     private final boolean names = !new CommandTemplate(run.in().operands()).runsEntries();
 
     private int number;
@@ -86,7 +86,7 @@ final class EntryList {
       if (gaps > 0) {
         note(gaps == 1 ? "skipped 1 empty line" : "skipped " + gaps + " empty lines");
       }
-      // The first line of a column often says what is in it.
+      // A column exported from a spreadsheet often starts with a header.
       if (hasOthers && othersAreFiles && !isThere(first)) {
         note(
             "the first line, '"
@@ -94,7 +94,7 @@ final class EntryList {
                 + "', may be a header: unlike the other lines it is not a file name; it still runs"
                 + " as a task");
       }
-      // Nobody sees a space at the end of a line, and a name may have one.
+      // Surrounding whitespace is invisible, but it may be part of a file name.
       if (spaced > 0) {
         String others = spaced == 1 ? "" : " (and in " + (spaced - 1) + " more)";
         note("keeping leading or trailing whitespace in " + spacedFirst + others);
@@ -130,12 +130,12 @@ final class EntryList {
     }
   }
 
-  /** Without what looks like nothing at both ends, spaces that do not break among it. */
+  /** Strips leading and trailing whitespace, including non-breaking spaces. */
   private static String bare(String line) {
     return SPACE_AROUND.matcher(line).replaceAll("");
   }
 
-  /** A spreadsheet has put something around a name, or behind it. */
+  /** Rejects a line to which a spreadsheet has added quotes or empty trailing cells. */
   private void refuseCell(int number, String line) {
     String bare = EMPTY_CELLS.matcher(line).replaceFirst("");
     boolean empty = !bare.equals(line) && !isThere(line) && isThere(bare);

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The environment that a program gets from its submitter. */
+/** Builds the environment that a job inherits from its submitter. */
 public final class ExportedEnvironment {
-  /** A program's own; and the key, which is no program's business. */
+  /** Variables that are set separately for each task, and the token, which jobs must not see. */
   private static final Set<String> NEVER =
       Set.of(
           "MOSEY_TOKEN",
@@ -31,7 +31,7 @@ public final class ExportedEnvironment {
     this.run = run;
   }
 
-  /** All variables of these that may be given to a program. */
+  /** Returns all of the given variables that may be exported to a job. */
   public static Map<String, String> all(Map<String, String> mine) {
     Map<String, String> variables = new TreeMap<>(mine);
     variables.keySet().removeAll(NEVER);

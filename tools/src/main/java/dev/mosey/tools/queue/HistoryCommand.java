@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code mosq history}: what has ended. */
+/** Implements {@code mosq history}, which lists finished jobs. */
 final class HistoryCommand {
   static final Option SINCE =
       Option.value(

@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The files and directories that a submit gives along, as one image. It is read twice, first for
- * its name and then to be sent, so that nothing of it is held in memory, and it is sent only where
- * it is not known.
+ * Uploads the {@code --in} files and directories of a job as one directory image. The files are
+ * read once to compute the hash and, if the node lacks that blob, again to upload them, so they are
+ * never held in memory.
  */
 final class InputFiles {
   private final CommandContext run;
@@ -31,7 +31,7 @@ final class InputFiles {
     this.run = run;
   }
 
-  /** Brings them to the node, unless they are there already; what names them in a request. */
+  /** Uploads the files unless the node already has them, and returns the blob reference. */
   JsonValue upload(List<String> typed) {
     Map<String, Path> named = new TreeMap<>();
     try {
@@ -44,7 +44,10 @@ final class InputFiles {
     }
   }
 
-  /** A relative name keeps its path, an absolute one its last part; a link that is named counts. */
+  /**
+   * Adds a file under its relative path, or under its last component if the path is absolute. A
+   * symbolic link given as the argument is followed.
+   */
   private void add(Map<String, Path> named, String typed) throws IOException {
     Path given = Path.of(typed).normalize();
     Path name = given.isAbsolute() ? given.getFileName() : given;

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The verbs that change jobs. */
+/**
+ * Implements the {@code mosq} subcommands that change jobs, such as cancel, hold, retry and signal.
+ */
 public final class JobControlCommands {
   static final Option YES = Option.flag("-y, --yes", "Do not ask for confirmation.");
   static final Option FAILED =
@@ -69,7 +71,7 @@ public final class JobControlCommands {
     JsonValue.Members body = new JsonValue.Members().put("failed_only", run.in().has(FAILED));
     String all = LIVE + "&ended=true&state=failed,lost";
     if (run.in().has(RUNNING)) {
-      body.put("running", true); // nodes of the version before know nothing of it
+      body.put("running", true); // sent only when set, because older nodes lack this field
       all += ",running";
     }
     List<String> ids = JobIds.resolve(run, run.in().operands(), true, all);
@@ -93,7 +95,7 @@ public final class JobControlCommands {
     try {
       priority = Long.parseLong(typed);
     } catch (NumberFormatException notANumber) {
-      // said below
+      // Reported below.
     }
     if (priority < 0 || priority > PRIORITY_MOST) {
       String error = "invalid priority '" + typed + "'";
@@ -115,12 +117,12 @@ public final class JobControlCommands {
         run, operands.subList(1, operands.size()), "signal", body, false, LIVE + "&state=running");
   }
 
-  /** Its usual name, or its number where it has none. */
+  /** Returns the signal's name, or its number if it has no name. */
   static String signalName(int number) {
     return number < SIGNALS.size() ? SIGNALS.get(number) : Integer.toString(number);
   }
 
-  /** Whether the word is a signal's name with a dash: {@code -KILL}, {@code -sigterm}. */
+  /** True for a signal name with a leading dash, such as {@code -KILL} or {@code -sigterm}. */
   static boolean isDashedSignal(String word) {
     return word.startsWith("-") && byName(word.substring(1)) > 0;
   }
@@ -130,7 +132,7 @@ public final class JobControlCommands {
     return SIGNALS.indexOf(name.startsWith("SIG") ? name.substring(3) : name);
   }
 
-  /** As {@code TERM}, {@code SIGTERM}, {@code 15}, {@code -15}. */
+  /** Parses a signal given as {@code TERM}, {@code SIGTERM}, {@code 15} or {@code -15}. */
   public static int signalNumber(String typed) {
     String word = typed.startsWith("-") ? typed.substring(1) : typed;
     if (byName(word) > 0) {
@@ -142,7 +144,7 @@ public final class JobControlCommands {
         return number;
       }
     } catch (NumberFormatException notANumber) {
-      // said below
+      // Reported below.
     }
     throw Failure.usage(
         "unknown signal '" + typed + "'", "put the signal first: mosq signal USR1 alpha.17");
@@ -216,7 +218,7 @@ public final class JobControlCommands {
     };
   }
 
-  /** Asks, where somebody sits who can answer; nothing is done without a yes. */
+  /** Asks for confirmation if stdin is a terminal, and throws unless the user answers yes. */
   static void confirm(CommandContext run, String question) {
     if (run.in().has(YES) || !run.caller().terminal().in()) {
       return;
@@ -229,7 +231,7 @@ public final class JobControlCommands {
         answer.append((char) c);
       }
     } catch (IOException closed) {
-      // No answer is a no.
+      // Treat a missing answer as no.
     }
     String word = answer.toString().strip().toLowerCase(Locale.ROOT);
     if (!word.equals("y") && !word.equals("yes")) {

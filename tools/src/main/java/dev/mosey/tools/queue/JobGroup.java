@@ -6,9 +6,12 @@ import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.json.JsonValue;
 import java.util.List;
 
-/** What belongs together: the elements of one job, and jobs that were given the same name. */
+/**
+ * Implements the {@code --job} filter, which selects the tasks of one job or all jobs with one
+ * name.
+ */
 public final class JobGroup {
-  /** Which; MOSIX had one letter or the other. */
+  /** Accepts both {@code -j} and {@code -J}, because the MOSIX tools used both. */
   public static final Option JOB =
       Option.value(
               "-j, -J, --job",
@@ -19,10 +22,10 @@ public final class JobGroup {
   private JobGroup() {}
 
   /**
-   * Of a list only what {@link #JOB} names; all when it was not typed.
+   * Filters a list by {@link #JOB}. Does nothing if the option is absent.
    *
-   * @param page a whole list of jobs or processes, which is changed
-   * @param most how many items at most stay
+   * @param page a complete list of jobs or tasks, modified in place
+   * @param most the maximum number of matching items to keep
    */
   public static JsonValue.Members only(CommandContext run, JsonValue.Members page, long most) {
     String wanted = run.in().text(JOB);

@@ -15,12 +15,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Understands what users call jobs: {@code alpha.17}, {@code alpha.17-20}, {@code alpha.18.3},
- * {@code alpha.18.1-10}, {@code last}, {@code last.3}, {@code all}, and what Slurm's commands call
- * them, {@code 17384729102_3}. Another word without a dot is a name that {@code --name} gave.
+ * Resolves job arguments: {@code alpha.17}, {@code alpha.17-20}, {@code alpha.18.3}, {@code
+ * alpha.18.1-10}, {@code last}, {@code last.3}, {@code all} and Slurm-style ids such as {@code
+ * 17384729102_3}. Any other argument without a dot is a job name set with {@code --name}.
  */
 public final class JobIds {
-  /** Every verb that takes jobs has it. */
+  /** Accepted by every subcommand that takes job ids. */
   public static final Option BY_NAME =
       Option.flag("-j", "Treat an ID as a job name if you have jobs with that name.");
 
@@ -33,15 +33,15 @@ public final class JobIds {
   private JobIds() {}
 
   /**
-   * One id as typed, taken apart.
+   * A parsed id or id range.
    *
-   * @param job {@code alpha.18}, of the first job of a range
-   * @param first first number of the range, or -1 when it is none
-   * @param last last number of the range
-   * @param elements whether the range is of elements, not of jobs
+   * @param job the id, or for a range the id of its first job, such as {@code alpha.18}
+   * @param first the first number of the range, or -1 for a single id
+   * @param last the last number of the range
+   * @param elements true for a range of array tasks, false for a range of jobs
    */
   record Range(String job, long first, long last, boolean elements) {
-    /** The ids in it, element ranges whole when that is wanted. */
+    /** Expands the range into ids. A task range is left unexpanded on request. */
     List<String> ids(boolean keepElements) {
       if (first < 0) {
         return List.of(job);
@@ -59,9 +59,9 @@ public final class JobIds {
   }
 
   /**
-   * Parses what was typed, without {@code last} and {@code all}.
+   * Parses an id or range other than {@code last} and {@code all}.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the text is malformed
    */
   static Range parse(String text) {
     int dot = text.indexOf('.');
@@ -98,9 +98,9 @@ public final class JobIds {
   }
 
   /**
-   * A node's name as typed.
+   * Validates a node name given on the command line.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the name is invalid
    */
   public static String node(String typed) {
     try {
@@ -138,11 +138,11 @@ public final class JobIds {
   }
 
   /**
-   * The ids that were typed. {@code all} is never more than what the user has submitted.
+   * Resolves operands to ids. {@code all} only ever covers the caller's own jobs.
    *
-   * @param typed operands
-   * @param keepElements leave ranges of elements whole, for requests that take them
-   * @param allQuery what {@code all} stands for, as a query of {@code /jobs}; null: not allowed
+   * @param typed the operands
+   * @param keepElements true to leave task ranges unexpanded, for requests that accept them
+   * @param allQuery the {@code /jobs} query that {@code all} stands for, or null to reject it
    */
   static List<String> resolve(
       CommandContext run, List<String> typed, boolean keepElements, String allQuery) {
@@ -182,7 +182,7 @@ public final class JobIds {
     return ids;
   }
 
-  /** Of what Slurm's commands call a job, digits only; none when no home has such a one. */
+  /** Resolves a numeric Slurm-style id. Returns an empty list if no home has that job. */
   private static List<String> numbered(CommandContext run, String typed, boolean keepElements) {
     List<String> ids = new ArrayList<>();
     for (String each : SlurmJobs.ids(List.of(typed))) {
@@ -201,12 +201,12 @@ public final class JobIds {
     return ids;
   }
 
-  /** The ids of all jobs that were meant. */
+  /** Resolves one operand to all matching ids. */
   public static List<String> all(CommandContext run, String typed) {
     return resolve(run, List.of(typed), false, null);
   }
 
-  /** An id has a dot, so that no name can be taken for one unless that is asked for. */
+  /** An operand with a dot is an id, unless {@code -j} requests a lookup by name. */
   private static boolean mayBeName(CommandContext run, String typed) {
     boolean word = !typed.isBlank() && typed.chars().noneMatch(Character::isISOControl);
     return word
@@ -214,7 +214,10 @@ public final class JobIds {
             || typed.indexOf('.') < 0 && !typed.equals("last") && !typed.equals("all"));
   }
 
-  /** The one id that was typed; of several jobs of one name the newest, which is said. */
+  /**
+   * Resolves an operand to one id. If several jobs have that name, picks the newest and prints a
+   * note.
+   */
   public static String one(CommandContext run, String typed) {
     List<String> ids = resolve(run, List.of(typed), false, null);
     if (ids.size() > 1 && mayBeName(run, typed)) {

@@ -7,7 +7,7 @@ import dev.mosey.tools.json.JsonValue;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Jobs of whoever asks by the names that {@code --name} gave them. */
+/** Looks up the caller's jobs by the name set with {@code --name}. */
 final class JobNames {
   private static final long ENDED_MOST = 1000;
   private static final String UNFINISHED = "scope=cluster";
@@ -18,16 +18,19 @@ final class JobNames {
   private List<JsonValue> ended;
 
   /**
-   * None is asked for yet.
+   * Creates a lookup that fetches jobs on first use.
    *
-   * @param among which can be meant, as a query of {@code /jobs}; null: all that have not ended
+   * @param among the {@code /jobs} query that selects the candidates, or null for all unfinished
+   *     jobs
    */
   JobNames(CommandContext run, String among) {
     this.run = run;
     this.among = among == null ? UNFINISHED : among;
   }
 
-  /** All of this name that a verb can be about; of those that have ended only the newest. */
+  /**
+   * Returns all candidates with this name or, if there are none, the newest finished job with it.
+   */
   List<String> ids(String name) {
     if (jobs == null) {
       JsonValue page = Pages.all(run.client(), "/jobs?mine=true&" + among, Long.MAX_VALUE);

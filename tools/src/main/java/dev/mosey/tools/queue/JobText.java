@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a job or process is like, for people.
+ * Reads the fields of a job or task and formats them for display.
  *
- * @param json as the node sent it
+ * @param json the job or task as returned by the API
  */
 public record JobText(JsonValue json) {
   private static final int SIGNALLED = 128;
@@ -21,12 +21,13 @@ public record JobText(JsonValue json) {
     return json.text("id", "-");
   }
 
-  /** The state's word. */
   public String state() {
     return json.text("state", "unknown");
   }
 
-  /** Its state; of an array in several states each with its number, as {@code running:4,held:6}. */
+  /**
+   * Returns the state or, for an array with mixed states, counts such as {@code running:4,held:6}.
+   */
   public String states() {
     if (!isArray()) {
       return state();
@@ -40,12 +41,10 @@ public record JobText(JsonValue json) {
     return states.size() < 2 ? state() : String.join(",", states);
   }
 
-  /** Whether it will not change any more. */
   public boolean ended() {
     return isEnd(state());
   }
 
-  /** Whether a state is one of those that do not change any more. */
   public static boolean isEnd(String state) {
     return switch (state) {
       case "done", "failed", "cancelled", "lost" -> true;
@@ -53,7 +52,7 @@ public record JobText(JsonValue json) {
     };
   }
 
-  /** Whether it has a host. */
+  /** True if the job, or one of its array tasks, is assigned to a host. */
   public boolean onHost() {
     return switch (state()) {
       case "running", "starting", "moving" -> true;
@@ -68,18 +67,17 @@ public record JobText(JsonValue json) {
     return code.equals("hand") ? "manual" : code;
   }
 
-  /** Whether it has several tasks. */
   public boolean isArray() {
     return json.has("tasks");
   }
 
-  /** How many tasks are in a state. */
+  /** Returns the number of array tasks in a state. */
   public long count(String state) {
     double count = json.get("tasks").number(state);
     return Double.isNaN(count) ? 0 : (long) count;
   }
 
-  /** How many tasks it has. */
+  /** Returns the number of tasks, which is 1 unless the job is an array. */
   public long tasks() {
     long all = 0;
     for (JsonValue each : json.get("tasks").members().values()) {
@@ -88,7 +86,9 @@ public record JobText(JsonValue json) {
     return isArray() ? all : 1;
   }
 
-  /** As {@code 36/100}: ended of all. */
+  /**
+   * Formats an array's finished and total tasks like {@code 36/100}. Returns "1" for other jobs.
+   */
   public String tasksEnded() {
     if (!isArray()) {
       return "1";
@@ -96,7 +96,6 @@ public record JobText(JsonValue json) {
     return endedTasks() + "/" + tasks();
   }
 
-  /** How many tasks have ended. */
   public long endedTasks() {
     long ended = 0;
     for (Map.Entry<String, JsonValue> each : json.get("tasks").members().entrySet()) {
@@ -105,7 +104,7 @@ public record JobText(JsonValue json) {
     return ended;
   }
 
-  /** The command on one line. */
+  /** Returns the command on one line. */
   public String command() {
     List<String> words = json.texts("command");
     String line = String.join(" ", words);
@@ -113,7 +112,7 @@ public record JobText(JsonValue json) {
     return Table.printable(main == null ? line : (main + " " + line).strip());
   }
 
-  /** Its name, if it has one, and what it runs. */
+  /** Returns the command, prefixed with the job name if there is one. */
   public String nameAndCommand() {
     String name = json.text("name");
     if (name == null || name.isEmpty()) {
@@ -122,13 +121,16 @@ public record JobText(JsonValue json) {
     return command().isEmpty() ? name : name + ": " + command();
   }
 
-  /** Requested memory, as {@code 200M}. */
+  /** Formats the requested memory like {@code 200M}. */
   public String memory() {
     double megabytes = json.get("resources").number("memory_mb");
     return Double.isNaN(megabytes) || megabytes == 0 ? "-" : Units.size(megabytes);
   }
 
-  /** Its lease, and what that means for what its host could lose; null when it has none. */
+  /**
+   * Describes the lease and how soon the job is requeued after a host failure; null without a
+   * lease.
+   */
   public String lease() {
     double seconds = json.number("lease_seconds");
     double again = json.number("recovery_seconds");
@@ -141,13 +143,13 @@ public record JobText(JsonValue json) {
             : ": requeued within " + Units.elapsed(again) + " if its host is lost");
   }
 
-  /** Seconds since it was placed, or that it ran. */
+  /** Returns the seconds from the start until the exit, or until now if the job is unfinished. */
   public double ran(Instant now) {
     Instant ended = Units.instant(json.text("ended"));
     return Units.since(json.text("started"), ended == null ? now : ended);
   }
 
-  /** How long it takes still: an array's tasks take as long as those before them did. */
+  /** Estimates an array's remaining time from the rate at which its tasks have finished so far. */
   public String left(Instant now) {
     double since = Units.since(json.text("submitted"), now);
     long ended = endedTasks();
@@ -157,13 +159,15 @@ public record JobText(JsonValue json) {
     return "~" + Units.elapsed(since * (tasks() - ended) / ended);
   }
 
-  /** In how long it will probably start; null when nobody can tell. */
+  /** Formats the estimated time until the job starts, or returns null if unknown. */
   public String startsIn(Instant now) {
     double since = Units.since(json.text("starts"), now);
     return Double.isNaN(since) ? null : Units.elapsed(Math.max(1, -since));
   }
 
-  /** How far it says that it is, and whether it has written nothing for long; or null. */
+  /**
+   * Describes the reported progress and any long gap in output. Returns null if there is neither.
+   */
   public String progress() {
     String said = json.text("progress");
     double quiet = json.number("quiet_seconds");
@@ -175,7 +179,10 @@ public record JobText(JsonValue json) {
     return said == null ? silent : said + ", " + silent;
   }
 
-  /** What a shell would say of its end; -1 when the program did not end by itself. */
+  /**
+   * Returns the exit status as a shell would report it, or -1 if the program did not exit on its
+   * own.
+   */
   public int status() {
     JsonValue exit = json.get("exit");
     if (exit.has("code")) {
@@ -193,14 +200,16 @@ public record JobText(JsonValue json) {
     return code != null ? Cause.of(code) : Cause.resolve(null, json.text("reason"));
   }
 
-  /** What is to be known of its end beside {@link #exit}, in one line; or null. */
+  /** Returns the one-line exit note, or null if there is none or it repeats {@link #exit}. */
   public String note() {
     String note = json.text("note");
     boolean said = note != null && note.equals(json.get("exit").text("why"));
     return said ? null : note;
   }
 
-  /** As {@code exit 2}, {@code signal 9 (time limit)}; null when there is nothing to say. */
+  /**
+   * Formats the exit like {@code exit 2} or {@code signal 9 (time limit)}; null if there is none.
+   */
   public String exit() {
     JsonValue exit = json.get("exit");
     String how = null;

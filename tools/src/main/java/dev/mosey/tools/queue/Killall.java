@@ -15,11 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** {@code moskillall}: one signal for all of mine, and an end for what of them still waits. */
+/**
+ * Implements {@code moskillall}, which signals all of the caller's jobs. A terminating signal also
+ * cancels pending tasks.
+ */
 public final class Killall {
   private static final int TERM = 15;
 
-  /** HUP, INT, QUIT, ABRT, KILL, TERM: who is sent one of these is not to begin any more. */
+  /** HUP, INT, QUIT, ABRT, KILL and TERM, which also cancel pending tasks. */
   private static final Set<Integer> ENDING = Set.of(1, 2, 3, 6, 9, TERM);
 
   private static final Option CLASS =
@@ -91,7 +94,7 @@ public final class Killall {
         .toList();
   }
 
-  /** One signal on its way. */
+  /** Sends one signal to a list of jobs and collects the results. */
   private static final class Sending {
     private final CommandContext run;
     private final int signal;
@@ -104,7 +107,7 @@ public final class Killall {
     }
 
     int to(List<JobText> jobs) {
-      // First all that waits: else what a signal ends makes room for what is to end too.
+      // Cancel pending tasks first, or they would start in the slots that the signal frees.
       List<JobText> left = new ArrayList<>();
       for (JobText job : jobs) {
         JobText now = ENDING.contains(signal) ? cancelWaiting(job) : job;
@@ -119,7 +122,10 @@ public final class Killall {
       return run.several(answers, failures);
     }
 
-    /** The job as it is then; null when there is nothing more to do about it. */
+    /**
+     * Cancels the pending tasks. Returns the updated job, or null if it has finished or the request
+     * failed.
+     */
     private JobText cancelWaiting(JobText job) {
       JsonValue waiting = new JsonValue.Members().put("waiting_only", true);
       Response answer = ask(job, "cancel", waiting);
@@ -146,7 +152,7 @@ public final class Killall {
       switch (answer.failure().code()) {
         case "ended" -> {}
         case "not_running" -> {
-          // What ran a moment ago waits again, or has ended.
+          // The task was requeued or finished in the meantime.
           boolean stays = ENDING.contains(signal) && cancelWaiting(job) != null;
           if (stays) {
             failures.add(answer.failure());

@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** {@code mosq list}, {@code listall}, {@code locallist}, {@code locallistall}. */
+/** Implements {@code mosq list}, {@code listall}, {@code locallist} and {@code locallistall}. */
 final class ListCommands {
   static final Option ELEMENTS = Option.flag("--elements", "Print one row per array task.");
   static final Option ALL = Option.flag("-a, --all", "Include finished jobs.");
@@ -52,7 +52,7 @@ final class ListCommands {
   private static final Map<String, String> STATE_ALIASES =
       Map.of("pending", "waiting", "migrating", "moving", "succeeded", "done", "completed", "done");
 
-  /** More rows nobody reads, and a tool has no memory for. */
+  /** Bounds the tool's memory use. A longer table would not be readable anyway. */
   private static final int ROWS_USUAL = 10_000;
 
   private ListCommands() {}
@@ -111,7 +111,7 @@ final class ListCommands {
   private static JsonValue queried(CommandContext run, String query) {
     Long limit = run.in().number(LIMIT, 1, Long.MAX_VALUE);
     long most = limit == null ? ROWS_USUAL : limit;
-    // What -j leaves out does not count.
+    // The limit applies after the -j filter.
     long read = run.in().has(JobGroup.JOB) ? Long.MAX_VALUE : most;
     return JobGroup.only(run, Pages.all(run.client(), query, read), most);
   }
@@ -128,11 +128,11 @@ final class ListCommands {
     page.get("items").items().forEach(item -> found.add(item.text("id")));
     for (int i = 0; i < each.size(); i++) {
       if (each.get(i).isEmpty()) {
-        continue; // all of nothing
+        continue; // "all" matched no jobs
       }
       String home = each.get(i).getFirst();
       home = home.substring(0, home.indexOf('.'));
-      // Of a range some may be missing; of a home that is away all are.
+      // A range may have gaps, and an unreachable home returns no jobs at all.
       if (Collections.disjoint(each.get(i), found) && !page.texts("incomplete").contains(home)) {
         throw new Failure(
             Failure.REFUSED,

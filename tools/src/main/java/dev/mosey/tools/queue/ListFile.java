@@ -11,10 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The list of a submit as JSON in a file, which goes with the run: it may be more than fits into
- * memory.
+ * A job's input list, stored as a JSON array in a temporary file because it may not fit in memory.
+ * The file is deleted when the command finishes.
  *
- * @param size how many entries it has
+ * @param size the number of entries
  */
 record ListFile(Path file, int size) {
   static ListFile of(CommandContext run, EntryList entries) {

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** {@code mosq logs}. */
+/** Implements {@code mosq logs}, which prints or saves a job's output. */
 final class LogsCommand {
   static final Option FOLLOW =
       Option.flag("-f, --follow", "Keep printing new output until the job finishes.");
@@ -39,12 +39,12 @@ final class LogsCommand {
                   + " complete.")
           .of(Values.DIRECTORY);
 
-  /** JSON is one value, held in memory several times over; what is larger goes to files. */
+  /** JSON output is held in memory in several copies. Larger output must be saved to files. */
   private static final int JSON_BYTES_MOST = 8 << 20;
 
   private static final int WAIT_SECONDS = 20;
 
-  /** Its home may have to send it to the node that is asked, before the first byte comes. */
+  /** Generous, because the queried node may first have to fetch the whole blob from the home. */
   private static final Duration SILENCE = Duration.ofMinutes(10);
 
   private LogsCommand() {}
@@ -78,9 +78,9 @@ final class LogsCommand {
     }
   }
 
-  /** A job of several tasks is read element by element. */
+  /** Returns the tasks whose output to read: those of an array, or else the id itself. */
   private static List<String> processes(CommandContext run, String id) {
-    // Elements are named as such; only a whole job has to be asked about.
+    // An id with two dots is already an array task, so only job ids need a lookup.
     if (id.indexOf('.') != id.lastIndexOf('.')) {
       return List.of(id);
     }
@@ -94,7 +94,10 @@ final class LogsCommand {
     return ArrayTasks.ids(job);
   }
 
-  /** Each stream goes to the same of the reader's, so that a program that reads gets no more. */
+  /**
+   * Copies the job's stdout and stderr to the matching streams, so that a pipe receives only
+   * stdout.
+   */
   private static void print(CommandContext run, String id, Long tail, Long attempt) {
     if (run.in().has(STDERR)) {
       OutputFollower errors = reader(run, id, "stderr", tail, attempt, run.out());
@@ -116,7 +119,7 @@ final class LogsCommand {
     }
   }
 
-  /** A program may have nothing to say; but one that did not run, or told somebody else, could. */
+  /** Explains empty output if the job has not run normally or its output went to mosrun. */
   private static void sayWhyEmpty(CommandContext run, String id) {
     Response answer = run.client().ask(Request.get("/jobs/" + id));
     if (!answer.ok()) {
@@ -164,7 +167,7 @@ final class LogsCommand {
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  /** The text of the one value that JSON is: what was cut off is no part of it. */
+  /** Buffers output for the JSON format and discards any part that is rolled back. */
   private static final class Kept extends ByteArrayOutputStream
       implements OutputFollower.Rewindable {
     private final String id;
@@ -213,13 +216,16 @@ final class LogsCommand {
     }
   }
 
-  /** What could not be put where it was submitted from; or what it has finished so far. */
+  /**
+   * Downloads the result files that could not be delivered to the submit directory or, for a
+   * running job, those that are complete.
+   */
   private static void filesTo(CommandContext run, String id, Path directory) throws IOException {
     JsonValue job = run.client().ask(Request.get("/jobs/" + id)).json();
     String node = job.text("home");
     if (!job.has("files") && !new JobText(job).ended()) {
       Response finished = run.client().ask(Request.get("/jobs/" + id + "/finished"));
-      if (finished.ok()) { // nodes of the version before know of none
+      if (finished.ok()) { // older nodes lack this route
         job = finished.json();
         node = job.text("host");
       }
@@ -237,9 +243,9 @@ final class LogsCommand {
   }
 
   /**
-   * Both streams of a job that was just submitted, until it has ended.
+   * Prints stdout and stderr of a newly submitted job until it finishes.
    *
-   * @param look is given its id before each request, and may give up
+   * @param look called with the job id before each request; may throw to abort
    */
   static void follow(CommandContext run, String id, Consumer<String> look) {
     follow(

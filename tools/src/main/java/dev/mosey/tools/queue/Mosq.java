@@ -8,7 +8,7 @@ import dev.mosey.tools.CommandContext;
 import dev.mosey.tools.run.Mosrun;
 import java.util.List;
 
-/** {@code mosq}: the queue. */
+/** Defines the subcommands, options and help text of {@code mosq}. */
 public final class Mosq {
   private static final String[] WAIT_EXITS = {
     "0-255:the job's exit status, or 128+N after signal N; the highest if there are several jobs",

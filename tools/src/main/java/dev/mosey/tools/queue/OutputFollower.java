@@ -10,14 +10,14 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Reads one stream of one process, complete and in order, whatever it moved through. */
+/** Reads one output stream of a task, complete and in order even across migrations. */
 final class OutputFollower {
-  /** No node gives more at once. */
+  /** The largest chunk that a node returns per request. */
   private static final long PART_BYTES = 32 * 1024;
 
-  /** What was not shown to anybody yet. */
+  /** A destination that can discard output because it has not been displayed yet. */
   interface Rewindable {
-    /** Forgets its last bytes, as many as it has of them. */
+    /** Discards up to the given number of trailing bytes. */
     void back(long bytes);
   }
 
@@ -36,9 +36,9 @@ final class OutputFollower {
   private Consumer<String> look = id -> {};
 
   /**
-   * A reader at the beginning of the stream.
+   * Creates a follower at the start of the stream.
    *
-   * @param attempt an incarnation whose cut output is wanted, or null
+   * @param attempt the attempt whose superseded output to read, or null for the current output
    */
   OutputFollower(CommandContext run, String id, String stream, String attempt, OutputStream to) {
     this.run = run;
@@ -49,19 +49,19 @@ final class OutputFollower {
     this.absence = new HomeOutage(run);
   }
 
-  /** From now on it waits for a home that is away, instead of failing. */
+  /** Makes later requests wait for an unreachable home instead of failing. */
   OutputFollower patiently() {
     follows = true;
     return this;
   }
 
-  /** Has somebody look before each request, who is given the id and may give up. */
+  /** Sets a hook that is called with the task id before each request and may throw to abort. */
   OutputFollower looking(Consumer<String> look) {
     this.look = look;
     return this;
   }
 
-  /** Skips all but the last lines: looks for them backwards from the end. */
+  /** Seeks to the start of the last lines by scanning backwards from the end. */
   void tail(long lines) {
     long end = ask("&offset=0&limit=1", 0).number("mosey-size", 0);
     long from = end;
@@ -72,7 +72,7 @@ final class OutputFollower {
       int at = part.length;
       while (at > 0) {
         at--;
-        // The newline that ends the last line begins no line.
+        // A trailing newline does not start another line.
         boolean begins = part[at] == '\n' && start + at < end - 1;
         found += begins ? 1 : 0;
         if (begins && found == lines) {
@@ -85,12 +85,12 @@ final class OutputFollower {
     offset = lines == 0 ? end : 0;
   }
 
-  /** Whether there was nothing to read. */
+  /** True if the stream had no output. */
   boolean isEmpty() {
     return offset == 0;
   }
 
-  /** Reads what there is now. */
+  /** Copies all output that is currently available. */
   void read() {
     long before;
     do {
@@ -99,7 +99,10 @@ final class OutputFollower {
     } while (offset > before);
   }
 
-  /** Waits for more, and reads it; false when the process has ended and all has been read. */
+  /**
+   * Waits for more output and copies it. Returns false once the task has finished and all output
+   * has been read.
+   */
   boolean poll(int seconds) {
     Response answer = ask("&offset=" + offset + "&wait=" + seconds, seconds);
     take(answer);
@@ -108,7 +111,7 @@ final class OutputFollower {
 
   private Response ask(String query, int seconds) {
     String path = "/jobs/" + id + "/output?stream=" + stream + query;
-    // Without it a log that was cut back and has grown again looks like one that only grew.
+    // The last seen attempt lets the node detect a log that was rolled back and has grown again.
     String known = seen < 0 ? "" : "&seen=" + seen;
     String which = attempt == null ? "" : "&attempt=" + attempt;
     Request request = Request.get(path + known + which);

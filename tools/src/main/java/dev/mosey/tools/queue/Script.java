@@ -22,9 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A script that is submitted. Its lines {@code #MOSEY ...} before the first command are options of
- * the submit; one that was typed takes the place of the script's. So are lines {@code #SBATCH ...},
- * by which it is a job of Slurm.
+ * A batch script. {@code #MOSEY} and {@code #SBATCH} directives before the first command set submit
+ * options, which the command line overrides. A script with {@code #SBATCH} directives runs with
+ * Slurm semantics.
  */
 final class Script {
   private static final String MARK = "#MOSEY";
@@ -32,7 +32,7 @@ final class Script {
   private static final Pattern OPTIONS =
       Pattern.compile("(" + MARK + "|" + SLURM_MARK + ")([\\s\\p{Z}\\p{Cf}].*)?");
 
-  /** What concerns whoever submits, and not the job. */
+  /** Options that control the submitting command rather than the job. */
   private static final List<Option> TYPED_ONLY =
       List.of(
           SubmitOptions.SCRIPT,
@@ -47,7 +47,7 @@ final class Script {
   private final List<Line> lines = new ArrayList<>();
   private final List<SlurmLine> slurmLines = new ArrayList<>();
 
-  /** Of sbatch; else null. */
+  /** The merged sbatch options, or null if this is not a Slurm job. */
   private SbatchOptions slurm;
 
   private record Line(int number, Parsed<CommandContext> options) {}
@@ -60,16 +60,16 @@ final class Script {
     this.content = content;
   }
 
-  /** What its interpreter is to read. */
+  /** Returns the normalized content that the interpreter runs. */
   byte[] content() {
     return content;
   }
 
   /**
-   * Reads the options in it.
+   * Reads a script and parses its directives.
    *
-   * @param named as it was typed
-   * @param typed the submit
+   * @param named the file name as given
+   * @param typed the context of the submit command
    */
   static Script read(String named, CommandContext typed) {
     FileArgument file = new FileArgument(typed.caller(), named);
@@ -88,7 +88,7 @@ final class Script {
     }
   }
 
-  /** Where some lines end otherwise, it is not certain that somebody wanted none to. */
+  /** Warns about mixed line endings, where the removed carriage returns may have been intended. */
   private void sayMixedEnds(byte[] saved) {
     String bytes = new String(saved, StandardCharsets.ISO_8859_1);
     int windows = bytes.indexOf("\r\n");
@@ -165,7 +165,10 @@ final class Script {
     slurmLines.add(new SlurmLine(number, options));
   }
 
-  /** What sbatch was told goes before what the script says; null where it was not sbatch. */
+  /**
+   * Merges sbatch's command-line options, which take precedence, with the directives. Pass null if
+   * the command is not sbatch.
+   */
   Script typedAtSbatch(SbatchOptions options) {
     slurm = options;
     if (slurm == null && !slurmLines.isEmpty()) {
@@ -184,7 +187,7 @@ final class Script {
     return this;
   }
 
-  /** What a submit says of a job that was written for Slurm; null of any other. */
+  /** Returns the Slurm settings for the submit request, or null if this is not a Slurm job. */
   JsonValue slurm() {
     if (slurm == null) {
       return null;
@@ -199,7 +202,7 @@ final class Script {
     return habits;
   }
 
-  /** The options of {@code mosq submit} that say what was said to Slurm. */
+  /** Translates the sbatch options to {@code mosq submit} options. */
   private Map<Option, List<String>> translated() {
     try {
       return translated(slurm);
@@ -223,7 +226,7 @@ final class Script {
     return Parser.parse(typed.in().tool(), words).values();
   }
 
-  /** As a shell would see them: quotes and backslashes keep what they keep, # ends the line. */
+  /** Splits a line into words as a shell does, honouring quotes, backslashes and # comments. */
   private static List<String> words(String line) {
     List<String> words = new ArrayList<>();
     StringBuilder word = null;
@@ -272,7 +275,10 @@ final class Script {
         wrong.exit(), wrong.code(), named + ":" + number + ": " + wrong.getMessage(), wrong.hint());
   }
 
-  /** The submit with the script's options, whose command is the script's name with what follows. */
+  /**
+   * Merges the directives with the command line. The job's command is the script name followed by
+   * the operands.
+   */
   Parsed<CommandContext> options() {
     Map<Option, List<String>> all = new HashMap<>();
     if (slurm != null) {
@@ -293,7 +299,7 @@ final class Script {
               boolean left = option.equals(SubmitOptions.MOVE) && values.contains("auto");
               if (option.equals(SubmitOptions.ENV)) {
                 all.computeIfAbsent(option, o -> new ArrayList<>())
-                    .addAll(values); // each by itself
+                    .addAll(values); // overridden per variable
               } else if (!left || !all.containsKey(option)) {
                 all.put(option, values);
               }
@@ -308,8 +314,8 @@ final class Script {
   }
 
   /**
-   * Does something with the options, and says in which line the fault is when there is one: in that
-   * which alone leads to the same.
+   * Runs an action on the merged options. If it fails, adds the line number of the directive that
+   * causes the same error on its own.
    */
   <T> T blaming(CommandContext all, Function<CommandContext, T> what) {
     try {

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** {@code mosq share}: what users have used of late, and so whose turn it is. */
+/** Implements {@code mosq share}, which shows each user's fair-share usage and limits. */
 final class ShareCommand {
   private static final double MB_OF_GB = 1024;
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** {@code mosq show} and {@code mosq why}. */
+/** Implements {@code mosq show} and {@code mosq why}. */
 final class ShowCommand {
   private static final int LABEL = 12;
 
@@ -127,7 +127,7 @@ final class ShowCommand {
     return String.join(", ", parts);
   }
 
-  /** Where it ran before it went back to the queue. */
+  /** Prints the earlier attempts after which the job was requeued. */
   private static void attempts(CommandContext run, List<JsonValue> attempts) {
     if (attempts.isEmpty()) {
       return;

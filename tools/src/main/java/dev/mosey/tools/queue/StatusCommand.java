@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * {@code mosq} alone: what of mine runs, waits and failed, how far it is and how long it takes
- * still.
+ * Implements {@code mosq status} and plain {@code mosq}: a summary of the caller's running, pending
+ * and failed jobs, with progress and estimated remaining time.
  */
 final class StatusCommand {
   private static final long LIVE_MOST = 500;
@@ -70,7 +70,7 @@ final class StatusCommand {
         .toList();
   }
 
-  /** What went well, and of which there is something to say all the same. */
+  /** Returns recent jobs that succeeded but have an exit note. */
   private List<JobText> noted() {
     return recent.stream()
         .filter(job -> job.state().equals("done") && job.json().has("note"))
@@ -102,7 +102,7 @@ final class StatusCommand {
     return result.put("incomplete", page.all().get("incomplete"));
   }
 
-  /** Whether it stands still, in the memory of its host or packed at its home. */
+  /** True if the job is frozen, either in its host's memory or as a checkpoint at its home. */
   private static boolean isFrozen(JobText job) {
     return job.state().equals("frozen");
   }
@@ -132,7 +132,7 @@ final class StatusCommand {
     }
     long done = recent.stream().filter(job -> job.state().equals("done")).count();
     long cancelled = recent.stream().filter(job -> job.state().equals("cancelled")).count();
-    long ended = recent.size() - cancelled; // who cancels a job knows how it went
+    long ended = recent.size() - cancelled; // a cancelled job neither succeeded nor failed
     if (ended == 1) {
       line.append("; the last finished job ").append(done == 1 ? "succeeded" : "failed");
     } else if (ended > 0) {
@@ -197,7 +197,10 @@ final class StatusCommand {
     }
   }
 
-  /** What it wrote first on its standard error; null when that is nothing, or not kept. */
+  /**
+   * Returns the first non-blank line of a task's stderr, or null if there is none or it is
+   * unavailable.
+   */
   private String firstLine(String id) {
     if (id == null) {
       return null;
@@ -215,7 +218,10 @@ final class StatusCommand {
         .orElse(null);
   }
 
-  /** Whose output says why it failed: of an array the first of its elements that did, or null. */
+  /**
+   * Returns the id whose stderr explains a failure: the job's own, or that of an array's first
+   * failed task. Returns null if no such task is found.
+   */
   private String speaker(JobText job) {
     if (!job.isArray()) {
       return job.id();

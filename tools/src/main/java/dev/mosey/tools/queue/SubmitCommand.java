@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** {@code mosq submit}: from what was typed to a request, and what comes of it. */
+/**
+ * Implements {@code mosq submit}: validates the arguments, sends the request and prints the result.
+ */
 public final class SubmitCommand {
   private static final int KEY_BYTES = 16;
   private static final int KEY_MOST = 200;
@@ -30,7 +32,7 @@ public final class SubmitCommand {
   private static final int RETRY_MEMORY_MOST = 100;
   private static final int PRIORITY_MOST = 1_000_000;
 
-  /** So much longer than usual a node may take for a long list. */
+  /** Extra time for a node to process a long input list. */
   private static final Duration LIST_PATIENCE = Duration.ofMinutes(5);
 
   private final CommandContext run;
@@ -57,10 +59,10 @@ public final class SubmitCommand {
   }
 
   /**
-   * Submits a script.
+   * Submits a batch script.
    *
-   * @param typed what sbatch was told, or null
-   * @param say tells the id as sbatch does, or null
+   * @param typed the command-line options of sbatch, or null
+   * @param say prints the job id in sbatch's format, or null for the normal output
    */
   public static int script(CommandContext run, SbatchOptions typed, Consumer<String> say) {
     SubmitFiles files = new SubmitFiles(run);
@@ -74,7 +76,7 @@ public final class SubmitCommand {
     }
   }
 
-  /** What is asked for; {@code list} has its entries, or is null. */
+  /** A request body and its input list, which is null if the job has none. */
   private record Wish(JsonValue.Members body, ListFile list) {}
 
   private static Wish wish(CommandContext run) {
@@ -122,7 +124,7 @@ public final class SubmitCommand {
 
   private void print(JsonValue result, String id) {
     if (say != null) {
-      sayNote(result); // first: some read the last word of both streams
+      sayNote(result); // before the id: some scripts take the last word of 2>&1
       say.accept(id);
       return;
     }
@@ -349,7 +351,7 @@ public final class SubmitCommand {
     return resources.all().isEmpty() ? null : resources;
   }
 
-  /** Not a number where it is none. */
+  /** Parses a number, returning NaN if the text is invalid. */
   static double number(String text) {
     try {
       return Double.parseDouble(text);

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
 
-/** The caller's files that a submit needs. */
+/** Resolves and uploads the local files that a submission refers to. */
 public final class SubmitFiles {
   private static final Duration UPLOAD_PATIENCE = Duration.ofMinutes(5);
   private static final byte[] JAR = {'P', 'K', 3, 4};
@@ -24,7 +24,7 @@ public final class SubmitFiles {
     this.run = run;
   }
 
-  /** The working directory: the named one, which must be there, or where the caller is. */
+  /** Returns the given working directory, which must exist, or the caller's if none is given. */
   Path directory(String named) {
     if (named == null) {
       return run.caller().workingDirectory();
@@ -36,12 +36,12 @@ public final class SubmitFiles {
     return directory;
   }
 
-  /** Brings a file to the node, unless it is there already; what names it in a request. */
+  /** Uploads a file unless the node already has it, and returns the blob reference. */
   public JsonValue upload(String named) {
     return upload(read(named));
   }
 
-  /** The same for a jar, which is known by its first bytes. */
+  /** Uploads a jar file after checking its magic number. */
   JsonValue uploadJar(String named) {
     byte[] content = read(named);
     if (!Arrays.equals(Arrays.copyOf(content, JAR.length), JAR)) {
@@ -51,7 +51,7 @@ public final class SubmitFiles {
     return upload(content);
   }
 
-  /** The same for what has been read. */
+  /** Uploads content unless the node already has it, and returns the blob reference. */
   JsonValue upload(byte[] content) {
     String name = sha256(content);
     boolean there = run.client().ask(Request.get("/blobs/" + name).head()).ok();
@@ -63,7 +63,7 @@ public final class SubmitFiles {
     return new JsonValue.Members().put("sha256", name).put("bytes", content.length);
   }
 
-  /** Its content; that of standard input for a dash. */
+  /** Reads a file, or standard input for {@code -}. */
   byte[] read(String named) {
     return new FileArgument(run.caller(), named).bytes();
   }

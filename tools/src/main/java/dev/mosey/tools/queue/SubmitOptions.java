@@ -5,7 +5,7 @@ import dev.mosey.protocol.option.Option;
 import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.CommandContext;
 
-/** What {@code mosq submit} can be told. */
+/** The options of {@code mosq submit}. */
 public final class SubmitOptions {
   static final Option NAME = Option.value("-J, --name", "NAME", "Name the job.");
   static final Option PRIORITY =
@@ -141,7 +141,7 @@ public final class SubmitOptions {
   static final Option WHERE =
       Option.value("--where", "LABEL,..", "Run only on nodes that have all these labels.").many();
 
-  /** The variable that says how a person's commands move when they are not told. */
+  /** The environment variable that sets the user's default for {@code --move}. */
   public static final String MOVE_DEFAULT = "MOSEY_MOVE";
 
   static final Option MOVE =

@@ -15,14 +15,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The tasks of a submit. Either the node fills in the command, or each task has one of its own.
+ * The tasks of a submission. Either they share one command whose placeholders the node expands, or
+ * each has its own command.
  *
- * @param command of all; null when each has its own
- * @param array the indices, or null
- * @param entries what <code>{}</code> becomes in each, or null
- * @param list the same in a file, or null
- * @param template how the command is shown when each has its own; else null
- * @param commands one for each task, or null
+ * @param command the shared command, or null with per-task commands
+ * @param array the array indices, or null
+ * @param entries the value of <code>{}</code> for each task, or null
+ * @param list the entries stored in a file, or null
+ * @param template the command to display with per-task commands; otherwise null
+ * @param commands the per-task commands, or null
  */
 record SubmittedTasks(
     List<String> command,
@@ -47,7 +48,7 @@ record SubmittedTasks(
         in.operands(), text, array == null ? null : indices(run, array), null, null, null);
   }
 
-  /** Whether it takes its values from standard input, though no option says so by a dash. */
+  /** True if {@code --each} reads its values from standard input. */
   static boolean readsInput(Parsed<CommandContext> in) {
     int begin = ArgumentSources.begin(in.operands());
     boolean others = in.has(EACH_LINE) || hasIndices(in) || begin < in.operands().size();
@@ -68,14 +69,14 @@ record SubmittedTasks(
     }
   }
 
-  /** The indices of so many lines; null: from 1 on. */
+  /** Returns the array range for an input list, or null to number the tasks from 1. */
   private static String array(Parsed<CommandContext> in, int lines) {
     if (!in.has(ARRAY)) {
       return null;
     }
     ArraySpec array = parse(hasIndices(in) ? in.text(ARRAY) : "1-" + lines + in.text(ARRAY));
     if (array.size() != lines) {
-      // As soon as it is known: the node would refuse it too, but can't name the file.
+      // The node would reject this too, but its message could not name the file.
       throw Failure.usage(
           "the array has "
               + array.size()
@@ -88,7 +89,10 @@ record SubmittedTasks(
     return array.toString();
   }
 
-  /** Of an array {} becomes the index, unless the command has a use of its own for it. */
+  /**
+   * Returns the array indices to substitute for {}, or null if the command has no {} or interprets
+   * it itself, as find does.
+   */
   private static List<String> indices(CommandContext run, ArraySpec array) {
     CommandTemplate command = new CommandTemplate(run.in().operands());
     if (!command.isUsed()) {
@@ -107,13 +111,13 @@ record SubmittedTasks(
         .toList();
   }
 
-  /** Commands that are put together here, with the marks of GNU parallel. */
+  /** Builds per-task commands on the client by expanding GNU parallel placeholders. */
   private static final class Own {
     private final CommandContext run;
     private final Parsed<CommandContext> in;
     private final List<String> template;
 
-    /** The indices, when these are the values; else null. */
+    /** The array whose indices are the input values, or null. */
     private final ArraySpec array;
 
     Own(CommandContext run) {
@@ -212,7 +216,10 @@ record SubmittedTasks(
       return chunks;
     }
 
-    /** As many as the nodes have cores for, as far as that can be known now. */
+    /**
+     * Estimates how many tasks can run concurrently, from the cores of open nodes and the array's
+     * limit.
+     */
     private int atOnce() {
       double cores = 0;
       for (JsonValue node : run.client().ask(Request.get("/nodes")).json().get("items").items()) {

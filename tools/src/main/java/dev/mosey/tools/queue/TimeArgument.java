@@ -9,11 +9,11 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.zone.ZoneRules;
 
-/** A time that a user typed. */
+/** Parses the time arguments of options such as {@code --begin} and {@code --since}. */
 final class TimeArgument {
   private TimeArgument() {}
 
-  /** As the interface wants it: {@code +SECONDS} or an instant in UTC. */
+  /** Converts a {@code --begin} value to the API's format: {@code +SECONDS} or a UTC instant. */
   static String parse(String text, ZoneRules zone) {
     if (text.startsWith("+")) {
       return "+" + Units.seconds("--begin", text.substring(1));
@@ -22,15 +22,15 @@ final class TimeArgument {
   }
 
   /**
-   * The next such time ({@code HH:MM}), the local date and time, or the instant.
+   * Parses a UTC instant, a local date with optional time, or {@code HH:MM} as its next occurrence.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error if the text is invalid
    */
   static Instant instant(String what, String text, Instant now, ZoneRules zone) {
     return instant(what, text, now, zone, 1);
   }
 
-  /** The same, but {@code HH:MM} is the last such time. */
+  /** Parses a time, taking {@code HH:MM} as its most recent occurrence. */
   static Instant past(String what, String text, Instant now, ZoneRules zone) {
     return instant(what, text, now, zone, -1);
   }
@@ -59,8 +59,7 @@ final class TimeArgument {
   }
 
   /**
-   * A time that is skipped is as long after the change as it would have been; one of two is the
-   * first.
+   * A time in a daylight saving gap is shifted forward. An ambiguous time uses the earlier instant.
    */
   private static Instant at(LocalDateTime local, ZoneRules zone) {
     return local.toInstant(zone.getOffset(local));

@@ -15,7 +15,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code mosq wait}: until they have ended; exits with the highest status of the programs. */
+/**
+ * Implements {@code mosq wait}, which waits for jobs to finish and exits with their highest status.
+ */
 public final class WaitCommand {
   static final Option TIMEOUT =
       Option.value("--timeout", "TIME", "Stop waiting after this long and exit with 124.");
@@ -28,7 +30,7 @@ public final class WaitCommand {
   private final long deadline;
   private final HomeOutage absence;
 
-  /** Which of several this is, before its progress. */
+  /** The position shown before the progress when waiting for several jobs, such as "2/5 ". */
   private String before = "";
 
   private int progressShown;
@@ -69,18 +71,18 @@ public final class WaitCommand {
   }
 
   /**
-   * Waits for one that was just submitted; says on standard error how it ended if not well.
+   * Waits for a newly submitted job and reports a failure on standard error.
    *
-   * @param follows whether it shows what that writes meanwhile
+   * @param follows true to print the job's output while waiting
    */
   static int forOne(CommandContext run, String id, boolean follows) {
     return follows ? following(run, id, () -> {}) : new WaitCommand(run).end(id);
   }
 
   /**
-   * Shows what one writes until it has ended; its exit status.
+   * Prints a job's output until it finishes, and returns its exit status.
    *
-   * @param look runs before each request, and may give up
+   * @param look runs before each request; may throw to abort
    */
   public static int following(CommandContext run, String id, Runnable look) {
     WaitCommand waiting = new WaitCommand(run);
@@ -105,7 +107,7 @@ public final class WaitCommand {
   }
 
   private static void sayNote(CommandContext run, JobText job) {
-    // The line of what went well has no exit, and so not the note that comes with it.
+    // The summary of a successful job omits the exit reason, so the note is never a duplicate.
     String note = job.state().equals("done") ? job.json().text("note") : job.note();
     if (note != null && run.mode() != OutputFormat.JSON) {
       run.note(job.id() + ": " + Table.printable(run.local(note)));
@@ -135,7 +137,7 @@ public final class WaitCommand {
     while (true) {
       long left = deadline == Long.MAX_VALUE ? Long.MAX_VALUE : deadline - System.nanoTime();
       long most = run.caller().terminal().err() ? POLL_ON_TERMINAL_SECONDS : POLL_SECONDS;
-      // Rounded up: asking for 0 s again and again until the deadline would be a busy loop.
+      // Round up, because polling with a timeout of 0 s until the deadline would be a busy loop.
       long seconds = Math.clamp(left / 1_000_000_000L + 1, 0, most);
       checkTime(id);
       Response answer =
@@ -155,7 +157,7 @@ public final class WaitCommand {
     }
   }
 
-  /** Gives up when the time is over that was given for all of it. */
+  /** Throws if the overall timeout has expired. */
   private void checkTime(String id) {
     if (deadline != Long.MAX_VALUE && deadline - System.nanoTime() <= 0) {
       clearProgress();
@@ -163,7 +165,7 @@ public final class WaitCommand {
     }
   }
 
-  /** One line on standard error, drawn over itself; only for somebody who looks at it. */
+  /** Redraws the progress line if standard error is a terminal. */
   private void progress(JobText job) {
     if (!run.caller().terminal().err() || run.mode() == OutputFormat.JSON) {
       return;
@@ -198,7 +200,7 @@ public final class WaitCommand {
     }
   }
 
-  /** The program's status; of an array the highest of its elements. */
+  /** Returns the job's exit status. For an array, this is the highest status of its tasks. */
   private int status(JobText job) {
     if (!job.isArray()) {
       return job.status() < 0 ? Failure.OWN : job.status();

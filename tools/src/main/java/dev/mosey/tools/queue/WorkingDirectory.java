@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /** Describes the caller's working directory in a submit, so that the nodes can recognize it. */
 public final class WorkingDirectory {
-  /** The option of {@code mosq submit} and {@code mosrun}. */
+  /** Shared by {@code mosq submit} and {@code mosrun}. */
   public static final Option FILES =
       Option.value(
               "--files",
@@ -37,8 +37,8 @@ public final class WorkingDirectory {
   /**
    * Adds the fields that describe the directory to a request.
    *
-   * @param isExplicit whether the caller named the directory. Outside their home directory, that
-   *     means a directory of each node.
+   * @param isExplicit true if the caller named the directory. An explicit path outside the caller's
+   *     home directory refers to each node's local directory.
    * @param files the values of {@link #FILES}
    */
   public static void describe(

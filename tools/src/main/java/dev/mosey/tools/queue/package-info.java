@@ -1,2 +1,2 @@
-/** mosq: submit, look, wait, steer. */
+/** The {@code mosq} tool, which submits, lists, waits for and controls jobs. */
 package dev.mosey.tools.queue;

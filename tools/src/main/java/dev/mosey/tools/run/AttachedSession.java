@@ -27,27 +27,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The client's side of one attached program, from its submit to its end. When the node that it
- * talks to is lost it goes on over the next that was named or was met since, and nothing is lost or
- * repeated.
+ * The client side of an attached program: relays its standard streams and signals until it exits.
+ * If the connected node fails, the session reconnects through another node without losing or
+ * repeating data.
  */
 final class AttachedSession {
   private static final Duration SILENCE = Duration.ofSeconds(30);
   private static final long ALIVE_SECONDS = 5;
 
-  /** Who else is there is asked so soon, which costs nothing where a program has ended before. */
+  /** Fallback nodes are discovered after this delay, so short programs avoid the cost. */
   private static final long LOOK_SECONDS = 1;
 
   private static final long LOOK_AGAIN_SECONDS = 60;
 
-  /** What starts at once has begun by then, also where nodes are slow. */
+  /** A program that does not have to wait starts within this time, even on slow nodes. */
   private static final long LATE_SECONDS = 3;
 
   private static final long PATIENCE_NANOS = Duration.ofSeconds(60).toNanos();
   private static final long PAUSE_MILLIS = 200;
   private static final int BY_SIGNAL = 128;
 
-  /** So much output is written before its host is told that it may forget it. */
+  /** Output is acknowledged after this many bytes, which lets the host discard it. */
   private static final long TELL_BYTES = 256 * 1024;
 
   private static final Set<String> PASSING = Set.of("away", "busy", "unreached");
@@ -65,18 +65,16 @@ final class AttachedSession {
   private long stderr;
   private long told;
 
-  /**
-   * How often the program has stopped, as far as this process has done the same; -1 = not known.
-   */
+  /** How many of the program's suspensions this process has mirrored, or -1 if unknown. */
   private long stops;
 
-  /** When a sign of life came last; what waits for its turn gives them too. */
+  /** When the last frame arrived. A pending job receives heartbeats too. */
   private volatile long lastHeard;
 
-  /** What could not be written, by what is told then. */
+  /** The output streams that can no longer be written, identified by their closed-pipe signal. */
   private final Set<Integer> unread = ConcurrentHashMap.newKeySet();
 
-  /** Output that somebody would have read could not be written. */
+  /** True if stdout failed for a reason other than a closed pipe. */
   private boolean lost;
 
   private volatile boolean begun;
@@ -84,16 +82,16 @@ final class AttachedSession {
   private volatile boolean borrowed;
 
   /**
-   * A session that has not begun.
+   * Creates a session without connecting.
    *
-   * @param client used by nobody else from now on
-   * @param id the process
-   * @param in its standard input, or null for none
-   * @param caller gets its output, and the signals are of the caller's process
-   * @param detached whether the program goes on when this process is gone
-   * @param joins whether somebody was attached to it before
-   * @param terminal to be lent to a program that has one; null when there is none here
-   * @param nanoTime tells how long nothing was heard of it
+   * @param client a client for the exclusive use of this session
+   * @param id the task id
+   * @param in the program's standard input, or null for none
+   * @param caller receives the output and supplies the signals
+   * @param detached true if the program keeps running after this process exits
+   * @param joins true when reattaching to a program that had another client
+   * @param terminal the local terminal, used if the program has one too; or null
+   * @param nanoTime the clock for the reconnect timeout
    */
   AttachedSession(
       Client client,
@@ -122,18 +120,18 @@ final class AttachedSession {
             detached);
   }
 
-  /** What became of the program, and why if Mosey had to do with it. */
+  /** The program's exit code or signal, with a reason if Mosey was involved. */
   record End(Integer code, Integer signal, String why) {}
 
-  /** Stays until the program has ended. */
+  /** Relays the streams until the program exits. */
   End attend() {
     return attend(() -> {});
   }
 
   /**
-   * Stays until the program has ended.
+   * Relays the streams until the program exits.
    *
-   * @param late done once, on a thread of its own, when it has not begun after a moment
+   * @param late runs once, on its own thread, if the program has not started after a few seconds
    */
   End attend(Runnable late) {
     ScheduledExecutorService alive =
@@ -184,7 +182,7 @@ final class AttachedSession {
 
   private static void pause() {
     try {
-      // sleeps because a node that is lost is not to be asked without pause
+      // sleeps because reconnecting to a failed node must not be a busy loop
       Thread.sleep(PAUSE_MILLIS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -192,12 +190,12 @@ final class AttachedSession {
     }
   }
 
-  /** On a thread of its own: a node that is slow to answer must not hold up the signs of life. */
+  /** Uses its own thread so that a slow node cannot delay the heartbeats. */
   private void look() {
     Thread.ofPlatform().daemon().name("others").start(client::meetOthers);
   }
 
-  /** Whether the program has begun, as far as is known here. */
+  /** True once the host has reported that the program started. */
   boolean hasBegun() {
     return begun;
   }
@@ -214,7 +212,7 @@ final class AttachedSession {
       uplink.send(AttachFrame.ALIVE, 0);
       tellTaken();
     } catch (IOException notYet) {
-      // The next time, or when the other direction is there again.
+      // Retried with the next heartbeat, or when the output stream reconnects.
     }
   }
 
@@ -251,7 +249,9 @@ final class AttachedSession {
     }
   }
 
-  /** A terminal that was lent has no end but its user's going away. */
+  /**
+   * End of file on a raw terminal means a hangup, which must not close a detached program's input.
+   */
   private boolean isLeft() {
     return borrowed && detached;
   }
@@ -267,7 +267,7 @@ final class AttachedSession {
           uplink.open();
           uplink.signal(Signals.CONT);
         }
-        // Not before: what is typed until then may be meant for the shell.
+        // Do not read stdin earlier: keys typed until now may be meant for the shell.
         if (frame.number() >= 0) {
           pumpInput();
         }
@@ -282,12 +282,12 @@ final class AttachedSession {
       case AttachFrame.STDOUT -> stdout = write(frame, stdout, caller.out(), Signals.PIPE);
       case AttachFrame.STDERR -> stderr = write(frame, stderr, caller.err(), Signals.ERROR_PIPE);
       default -> {
-        // A sign of life, or what only a newer version knows.
+        // A heartbeat, or a frame type from a newer version.
       }
     }
   }
 
-  /** The program has a terminal: it is this one. */
+  /** Connects the local terminal to the program's: enters raw mode and sends the window size. */
   private void borrow() {
     if (terminal != null) {
       borrowed = true;
@@ -296,7 +296,7 @@ final class AttachedSession {
     }
   }
 
-  /** The program has stopped so often, by Ctrl-Z or by itself: then so has the user's job. */
+  /** Suspends the user's shell job if the program's stop count has increased. */
   private void suspend(long often) {
     if (terminal != null && often > stops) {
       stops = often;
@@ -305,25 +305,30 @@ final class AttachedSession {
     }
   }
 
-  /** A process that is stopped gives no sign of life. */
+  /** Detaches if this JVM is about to be stopped, because it cannot send heartbeats then. */
   private void stayWithout() {
     if (caller.signals().isOwn()) {
       uplink.send(AttachFrame.DETACH, 0);
     }
   }
 
-  /** Its host may have given the connection up while this process stood still. */
+  /**
+   * Reconnects, because the host may have dropped the connection while this process was stopped.
+   */
   private void comeBack() {
     lastHeard = nanoTime.getAsLong();
     uplink.reset();
     try {
       uplink.open();
     } catch (IOException notYet) {
-      // With the next sign of life.
+      // Retried with the next heartbeat.
     }
   }
 
-  /** What nobody reads is taken all the same: the program learns it, and says how it ends. */
+  /**
+   * Writes the new part of a frame and returns the next offset. Output for a closed stream is still
+   * consumed; the program is notified and determines the exit status.
+   */
   private long write(AttachFrame frame, long have, PrintStream to, int broken) throws IOException {
     int length = frame.bytes().length;
     long at = have < 0 ? frame.number() : have;
@@ -343,7 +348,7 @@ final class AttachedSession {
     return at + length - skip;
   }
 
-  /** Whoever read it has gone; else it was closed, or its disk is full. */
+  /** Distinguishes a reader that has exited from a closed descriptor or a full disk. */
   private static boolean isPipe() {
     try {
       String what = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
@@ -359,7 +364,7 @@ final class AttachedSession {
     }
   }
 
-  /** Whether nobody reads a part of its output any more. */
+  /** True if stdout or stderr can no longer be written. */
   boolean isUnread() {
     return !unread.isEmpty();
   }
@@ -386,12 +391,12 @@ final class AttachedSession {
         : exit.text("why");
   }
 
-  /** For {@link #signal}: asks the node over which this session goes on now. */
+  /** Returns a separate client for {@link #signal} that targets the session's current node. */
   Client another() {
     return client.another();
   }
 
-  /** This process was sent a signal: it is the program's; what waits for its turn is cancelled. */
+  /** Forwards a signal to the program. A terminating signal cancels a job that is still pending. */
   void signal(int number, Client other) {
     if (number == Signals.PIPE || number == Signals.ERROR_PIPE) {
       leaveUnread(number);
@@ -407,13 +412,13 @@ final class AttachedSession {
     switch (number) {
       case Signals.HUP -> {
         if (detached) {
-          // The user has gone, and has said that the program stays.
+          // The user hung up, and a detached program must keep running.
           caller.signals().end(BY_SIGNAL + number);
           return;
         }
       }
       case Signals.TSTP -> {
-        // With a terminal it may know what to do first; should it stop, its host says so.
+        // A program with a terminal may handle the signal. Its host reports if it stops.
         if (!borrowed) {
           stayWithout();
           if (begun) {
@@ -424,7 +429,7 @@ final class AttachedSession {
         }
       }
       case Signals.CONT -> {
-        // First the terminal: until it is lent a Ctrl-D would be the end of all input.
+        // Enter raw mode first. Until then, Ctrl-D would close the program's input.
         if (borrowed) {
           terminal.lend();
         }
@@ -440,7 +445,7 @@ final class AttachedSession {
         }
       }
       default -> {
-        // The program's alone.
+        // Other signals are only forwarded.
       }
     }
     uplink.signal(number);

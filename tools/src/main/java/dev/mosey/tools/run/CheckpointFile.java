@@ -14,17 +14,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code mosrun -C FILE} writes where MOSIX wrote an image: the id of the job whose home keeps
- * the checkpoints. An image itself is never taken from a user, since root may have to unpack it.
+ * The file written by {@code mosrun -C FILE}. MOSIX stored an image there; Mosey stores the id of
+ * the job, whose home keeps the checkpoints. Images are never accepted from users, because root may
+ * have to restore them.
  *
- * @param name as it can be typed
- * @param id the job
+ * @param name the file name as the user would enter it
+ * @param id the job id
  */
 record CheckpointFile(String name, String id) {
   private static final Pattern ID = Pattern.compile("The checkpoints of (\\S+) are at its home");
   private static final int BYTES_MOST = 1024;
 
-  /** Takes the first free one of FILE.1, FILE.2, ... before there is a job that could be lost. */
+  /**
+   * Creates the first unused of FILE.1, FILE.2, ... and then submits, so that no job lacks a file.
+   */
   static CheckpointFile create(CommandContext run, String stem, Supplier<String> submit) {
     for (int number = 1; ; number++) {
       String name = stem + "." + number;
@@ -41,7 +44,7 @@ record CheckpointFile(String name, String id) {
           throw refused;
         }
       } catch (FileAlreadyExistsException taken) {
-        // It is an earlier run's, or something else of the user's.
+        // The name is in use; try the next number.
       } catch (IOException failed) {
         String why =
             failed instanceof NoSuchFileException ? "no such directory" : FileTrouble.why(failed);
@@ -52,7 +55,10 @@ record CheckpointFile(String name, String id) {
     }
   }
 
-  /** The file of this name, or the last of FILE.1, FILE.2, ...; null if that is no such file. */
+  /**
+   * Reads the named file or else the last of FILE.1, FILE.2, ... Returns null if neither is a
+   * checkpoint file.
+   */
   static CheckpointFile find(CommandContext run, String typed) {
     CheckpointFile named = read(run, typed);
     if (named != null) {

@@ -21,9 +21,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * {@code mosrun -A MIN -C FILE}: a program that outlives its host. A checkpoint can't take back
- * what has gone through a stream, so this one is not attached: it is a job that moves live, whose
- * input and output its home keeps, and {@code mosrun} follows it.
+ * Implements {@code mosrun -A MIN -C FILE}, for programs that must survive the loss of their host.
+ * Streamed data cannot be rolled back to a checkpoint, so the program is not attached. It runs as a
+ * live-migratable job whose home stores the input and output, and {@code mosrun} follows that
+ * output.
  */
 final class CheckpointedRun {
   private static final int INPUT_MEGABYTES_MOST = 16;
@@ -37,7 +38,7 @@ final class CheckpointedRun {
     this.run = run;
   }
 
-  /** Whether checkpoints are asked for and can be taken; if they can't, it says why. */
+  /** True if checkpoints are requested and possible. Prints the reason if they are not possible. */
   boolean applies() {
     List<String> given =
         Stream.of(SAVE_EVERY, SAVE_TO).filter(run.in()::has).map(Option::name).toList();
@@ -102,7 +103,7 @@ final class CheckpointedRun {
     }
   }
 
-  /** Submits it, and stays until it has ended; its exit status. */
+  /** Submits the job, follows it until it finishes and returns its exit status. */
   int start(RunRequest wish) {
     JsonValue.Members body = wish.checked(run.in().operands());
     body.all().keySet().removeAll(List.of("attached", "node_loss"));
@@ -118,7 +119,9 @@ final class CheckpointedRun {
     return follow(file.id(), file);
   }
 
-  /** Lets what a file names go on, and stays until it has ended; its exit status. */
+  /**
+   * Resumes the job of a checkpoint file, follows it until it finishes and returns its exit status.
+   */
   int resume(CheckpointFile file) {
     listen();
     if (run.client().ask(Request.get("/jobs/" + file.id())).json().text("state").equals("frozen")) {
@@ -127,7 +130,10 @@ final class CheckpointedRun {
     return follow(file.id(), file);
   }
 
-  /** MOSIX's number is one of minutes. Null: as often as it pays. */
+  /**
+   * Returns the checkpoint interval, or null for automatic. A bare number means minutes, as in
+   * MOSIX.
+   */
   private Double seconds() {
     String text = run.in().text(SAVE_EVERY);
     if (text == null) {
@@ -171,7 +177,7 @@ final class CheckpointedRun {
             + "' to cancel it");
   }
 
-  /** The first signal is acted on between two requests; the second ends this process at once. */
+  /** The first terminating signal is handled between requests; a second one exits immediately. */
   private void listen() {
     run.caller()
         .signals()

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * {@code mosrun -S}: the lines of a file, each a line for {@code sh}, so many at a time. What
- * failed goes to a second file, from which it can be run again.
+ * Implements {@code mosrun -S}, which runs each line of a file with {@code sh}, several at a time.
+ * Failed lines can be written to a second file for a later retry.
  */
 final class CommandFile {
   private static final int STATUS_MOST = 255;
@@ -36,7 +36,7 @@ final class CommandFile {
   private volatile boolean stopped;
 
   /**
-   * Nothing has been read.
+   * Resolves the file names without reading anything.
    *
    * @param names {@code FILE[,FAILED]}
    */
@@ -48,7 +48,7 @@ final class CommandFile {
     this.failures = comma < 0 ? null : run.caller().file(names.substring(comma + 1));
   }
 
-  /** Runs them all; how many failed, 255 at most. */
+  /** Runs all lines and returns the number of failures, capped at 255. */
   int attend(int atOnce) {
     List<String> lines = lines();
     run.caller().signals().listen(this::signal);
@@ -131,7 +131,9 @@ final class CommandFile {
     }
   }
 
-  /** To all that run; what would end them keeps the rest from beginning. */
+  /**
+   * Forwards a signal to the running commands. A terminating signal also skips the remaining lines.
+   */
   private void signal(int number) {
     stopped |= Signals.ends(number);
     try (Client other = Client.of(run.caller(), run.in().text(Common.NODE), run.keys())) {

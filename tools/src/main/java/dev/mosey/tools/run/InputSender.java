@@ -17,8 +17,9 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * What goes from the client to the program. Input is kept until the program has it, so that after a
- * reconnection it can be sent again; no more is read than the window allows.
+ * Sends stdin, signals and acknowledgements to an attached program. Input is buffered until it is
+ * acknowledged, so that it can be resent after a reconnect. A flow-control window limits the
+ * buffer.
  */
 final class InputSender {
   /** Opens the stream to the program's host. */
@@ -41,7 +42,9 @@ final class InputSender {
   private final FrameBatch batch = new FrameBatch();
   private volatile ChunkedOutput out;
 
-  /** The last connection, from before anything was written to it. */
+  /**
+   * The newest connection. Set before the first write, so that {@link #reset} can abort that too.
+   */
   private volatile ChunkedOutput latest;
 
   private long read;
@@ -54,7 +57,7 @@ final class InputSender {
     this.detached = detached;
   }
 
-  /** Connects, unless it is; sends again what the program may not have. */
+  /** Connects if necessary, and resends everything that the program may have missed. */
   synchronized void open() throws IOException {
     if (out != null || closed) {
       return;
@@ -86,8 +89,8 @@ final class InputSender {
   }
 
   /**
-   * The connection can't be trusted any more. A write that still waits for its other end, which may
-   * have lost its power, is broken off: it would hold up everybody else.
+   * Discards a suspect connection. Aborts it first, because a write blocked on a dead peer would
+   * hold the lock.
    */
   void reset() {
     ChunkedOutput distrusted = latest;
@@ -104,13 +107,13 @@ final class InputSender {
     }
   }
 
-  /** Sends a frame, if it is connected. */
+  /** Sends a frame, or drops it if there is no connection. */
   synchronized void send(int kind, long number) {
     batch.add(AttachFrame.of(kind, number));
     sendBatch();
   }
 
-  /** The client has so much of the program's output. */
+  /** Acknowledges the program's output up to these offsets. */
   synchronized void sendTaken(long stdout, long stderr) {
     batch.add(AttachFrame.of(AttachFrame.STDOUT_TAKEN, stdout));
     send(AttachFrame.STDERR_TAKEN, stderr);
@@ -124,7 +127,7 @@ final class InputSender {
     }
   }
 
-  /** Sends a signal; one that comes before there is a connection is the first thing over it. */
+  /** Sends a signal, or queues it for the next connection. */
   synchronized void signal(int number) {
     if (out != null) {
       send(AttachFrame.SIGNAL, number);
@@ -134,13 +137,15 @@ final class InputSender {
     }
   }
 
-  /** Nobody reads this stream any more: said over every connection, the last may not have come. */
+  /**
+   * Reports that an output stream has no reader. Repeated on each connection, in case it was lost.
+   */
   synchronized void leaveUnread(int stream) {
     unread.add(stream);
     send(AttachFrame.UNREAD, stream);
   }
 
-  /** The program has its input up to there. */
+  /** Discards the input that the program has acknowledged. */
   synchronized void taken(long upTo) {
     taken = Math.max(taken, upTo);
     while (!kept.isEmpty() && kept.peek().end() <= taken) {
@@ -149,16 +154,16 @@ final class InputSender {
     notifyAll();
   }
 
-  /** The program has had so much input of clients before this one. */
+  /** Continues after the input that earlier clients have sent. */
   synchronized void beginsAt(long offset) {
     read = offset;
     taken = offset;
   }
 
   /**
-   * Reads the input to its end. Blocks as long as that lasts.
+   * Forwards the input, blocking until end of file.
    *
-   * @param isLeft whether that end is none of the program's
+   * @param isLeft returns true if the end of file must not be forwarded to the program
    */
   void pump(InputStream in, BooleanSupplier isLeft) {
     byte[] bytes = new byte[FrameBatch.FULL_BYTES];
@@ -195,7 +200,7 @@ final class InputSender {
     send(AttachFrame.STDIN_END, read);
   }
 
-  /** The program has ended. */
+  /** Closes the sender permanently when the session is over. */
   synchronized void close() {
     closed = true;
     drop();
@@ -206,7 +211,7 @@ final class InputSender {
     try {
       out.close();
     } catch (IOException broken) {
-      // It was given up.
+      // The connection is being discarded anyway.
     }
   }
 }

@@ -30,7 +30,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** {@code mosrun}, {@code mosenv}, {@code mosqueue}: a program on the best node as if here. */
+/**
+ * Implements {@code mosrun}, {@code mosenv} and {@code mosqueue}, which run a program on the best
+ * node as if it were local.
+ */
 public final class Mosrun {
   /** The tools whose exit status is the program's. */
   public static final Set<String> NAMES =
@@ -42,7 +45,7 @@ public final class Mosrun {
 
   private Mosrun() {}
 
-  /** The model of {@code mosrun}. */
+  /** Defines the {@code mosrun} command. */
   public static Command<CommandContext> command() {
     return model("mosrun", "Run a program on the best node as if it were local")
         .details(
@@ -82,7 +85,7 @@ public final class Mosrun {
         .does(run -> run(run, false));
   }
 
-  /** The model of {@code mosenv}. */
+  /** Defines the {@code mosenv} command. */
   public static Command<CommandContext> withEnvironment() {
     return model("mosenv", "Run a program like mosrun (MOSIX alias)")
         .details(
@@ -92,7 +95,7 @@ public final class Mosrun {
         .does(run -> run(run, false));
   }
 
-  /** The model of {@code mosqueue}. */
+  /** Defines the {@code mosqueue} command. */
   public static Command<CommandContext> queued() {
     return model("mosqueue", "Queue a program and run it like 'mosrun -q'")
         .details(
@@ -122,7 +125,10 @@ public final class Mosrun {
             name + " -S8 commands,failed");
   }
 
-  /** MOSIX's commands about a checkpoint, which here belongs to its process and has its id. */
+  /**
+   * Implements MOSIX's {@code -R} and {@code -I}. Mosey identifies a checkpoint by the id of its
+   * task.
+   */
   private static int checkpoint(CommandContext run, Option option) {
     CheckpointFile file = CheckpointFile.find(run, run.in().text(option));
     String id = file == null ? run.in().text(option) : file.id();
@@ -156,7 +162,7 @@ public final class Mosrun {
     }
   }
 
-  /** {@code mosq exec ID -- COMMAND}: a program beside a process that runs. */
+  /** Implements {@code mosq exec ID -- COMMAND}, which runs a command next to a running task. */
   public static int beside(CommandContext run) {
     List<String> words = new ArrayList<>(List.of(BESIDE.name() + "=" + run.in().operand()));
     for (Option common : List.of(Common.NODE, Common.KEY_DIR)) {
@@ -202,7 +208,8 @@ public final class Mosrun {
     if (isCheckpointed) {
       return checkpointed.start(new RunRequest(run, queued));
     }
-    // Before the program can be there: else a signal might end this process and not the program.
+    // Install the handler before submitting, or a signal could kill this process but not the
+    // program.
     CompletableFuture<AttachedSession> signals = listen(run);
     String id =
         joins
@@ -227,7 +234,10 @@ public final class Mosrun {
     return status(run, id, session.attend(() -> sayWhyItWaits(run, id, session, waits)));
   }
 
-  /** Signals go to the session; the first that comes before it is there waits for it. */
+  /**
+   * Forwards signals to the session once it exists. Until then, a second terminating signal exits
+   * immediately.
+   */
   private static CompletableFuture<AttachedSession> listen(CommandContext run) {
     CompletableFuture<AttachedSession> session = new CompletableFuture<>();
     AtomicInteger early = new AtomicInteger();
@@ -251,7 +261,9 @@ public final class Mosrun {
     return session;
   }
 
-  /** This very process would be stopped for reading from a terminal that is another's now. */
+  /**
+   * Returns empty input for a background JVM, which would be stopped if it read from the terminal.
+   */
   private static InputStream input(CommandContext run) {
     Signals signals = run.caller().signals();
     boolean stops =
@@ -264,7 +276,7 @@ public final class Mosrun {
     return here && !run.in().has(NO_TERMINAL) ? run.caller().signals().terminal() : null;
   }
 
-  /** Gives a program to the cluster; its id. A repetition is told by the key. */
+  /** Submits a program with a random idempotency key and returns the job id. */
   static String submit(CommandContext run, Client client, JsonValue.Members body) {
     byte[] random = new byte[KEY_BYTES];
     new SecureRandom().nextBytes(random);
@@ -282,7 +294,7 @@ public final class Mosrun {
     return result.text("id");
   }
 
-  /** Nothing happens, and whoever typed it can't see why. */
+  /** Tells the user why the program has not started yet. */
   private static void sayWhyItWaits(
       CommandContext run, String id, AttachedSession session, boolean queued) {
     try (Client other = session.another()) {
@@ -292,15 +304,16 @@ public final class Mosrun {
         run.caller().err().flush();
       }
     } catch (Failure unknown) {
-      // It is waited for all the same.
+      // The explanation is optional; keep waiting.
     }
   }
 
   /**
-   * Why a program that has not begun waits, in one line; null when it will begin in a moment.
+   * Returns a one-line reason why a program is pending, or null if it is about to start.
    *
-   * @param why what the node says of it
-   * @param queued it was told to wait for its turn: then only what no node can run is worth a word
+   * @param why the node's explanation
+   * @param queued true if the user chose to queue, in which case a reason is returned only if no
+   *     node can ever run the program
    */
   static String delay(JsonValue why, boolean queued) {
     List<JsonValue> nodes = why.get("nodes").items();
@@ -316,7 +329,7 @@ public final class Mosrun {
             .orElse("");
   }
 
-  /** The exit status for how it ended; says why when that was not the program's doing. */
+  /** Converts an exit to a shell status, and prints Mosey's reason if there is one. */
   static int status(CommandContext run, String id, AttachedSession.End end) {
     if (end.why() != null) {
       run.note(id + ": " + end.why());

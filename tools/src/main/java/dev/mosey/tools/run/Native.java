@@ -9,14 +9,15 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 
 /**
- * {@code native}: a program where one is, outside of mosrun's discipline. The launcher itself
- * becomes the program; what comes here is help, and what it did not find.
+ * Implements {@code native}, which runs a program locally without the options of an enclosing
+ * {@code mosrun}. The launcher normally executes the program itself, so this class only handles
+ * help and programs that the launcher did not find.
  */
 public final class Native {
   private static final int NOT_FOUND = 127;
   private static final int NOT_EXECUTABLE = 126;
 
-  /** The JDK tells the error of the operating system only in its text. */
+  /** Matches EACCES. The JDK exposes errno only in the exception message. */
   private static final Pattern DENIED = Pattern.compile("error[=:] ?13\\b");
 
   private Native() {}

@@ -5,7 +5,9 @@ import dev.mosey.protocol.option.Values;
 import dev.mosey.tools.queue.WorkingDirectory;
 import java.util.List;
 
-/** What {@code mosrun} can be told: MOSIX's letters, and longer names where there are some. */
+/**
+ * The options of {@code mosrun}: the single-letter options of MOSIX, most with an added long name.
+ */
 final class RunOptions {
   static final Option ON =
       Option.value(
@@ -107,7 +109,7 @@ final class RunOptions {
                   + " program.")
           .of(Values.FILE);
 
-  /** What has no meaning here; the manual page says why. */
+  /** MOSIX options that are accepted for compatibility but lack their original effect. */
   static final List<Option> WITHOUT_MEANING =
       List.of(
           Option.maybe(
@@ -146,7 +148,7 @@ final class RunOptions {
 
   private RunOptions() {}
 
-  /** All of them, in the order of help. */
+  /** Returns all options in the order in which help lists them. */
   static Option[] all() {
     List<Option> all =
         new java.util.ArrayList<>(

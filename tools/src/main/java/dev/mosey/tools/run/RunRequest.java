@@ -23,14 +23,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** What was typed, and what an outer mosrun was told, as a request to submit. */
+/**
+ * Builds a submit request from the arguments of {@code mosrun} and the options inherited from an
+ * enclosing {@code mosrun}.
+ */
 final class RunRequest {
-  /** In which a program finds what its mosrun was told and a nested one keeps; by line. */
+  /** The variable that passes options, one per line, to a nested mosrun. */
   static final String OUTER = "MOSEY_RUN_OPTIONS";
 
   private static final int PRIORITY_MOST = 1_000_000;
 
-  /** As {@code -3} and {@code -10.0.0.5}, which the parser takes for operands. */
+  /**
+   * MOSIX node selectors such as {@code -3} and {@code -10.0.0.5}, which are parsed as operands.
+   */
   private static final Pattern NODE_OF_MOSIX = Pattern.compile("-\\d+(\\.\\d+){0,3}");
 
   private final CommandContext run;
@@ -49,7 +54,7 @@ final class RunRequest {
     this.outer = Parser.parse(Mosrun.command(), words);
   }
 
-  /** The same for one that was typed. */
+  /** Builds the request body and checks the command for misplaced shell syntax. */
   JsonValue.Members checked(List<String> command) {
     JsonValue.Members body = body(command);
     if (!in.has(PURE_CPU)) {
@@ -58,7 +63,6 @@ final class RunRequest {
     return body;
   }
 
-  /** The body of the request for this command. */
   JsonValue.Members body(List<String> command) {
     JsonValue.Members body = new JsonValue.Members();
     body.put("command", words(command)).put("kind", "command");
@@ -81,7 +85,7 @@ final class RunRequest {
     boolean moves = terminal == null && moves();
     body.put("move", moves ? "live" : "never");
     body.put("node_loss", "fail");
-    // That is srun, which says it so.
+    // srun sets this variable.
     body.put("slurm", run.caller().variable("MOSEY_SLURM") == null ? null : Map.of());
     body.put("lock", locked() ? true : null);
     List<String> on = beside == null ? on() : List.of(hostOf(beside));
@@ -106,7 +110,7 @@ final class RunRequest {
     return host;
   }
 
-  /** All else is that of the process beside which it runs. */
+  /** Passes only TERM. With --beside, the rest of the environment comes from the target task. */
   private Map<String, String> ofTerminal() {
     String terminal = run.caller().variable("TERM");
     return terminal == null ? Map.of() : Map.of("TERM", terminal);
@@ -117,7 +121,10 @@ final class RunRequest {
     return "live".equals(how) && !locked();
   }
 
-  /** Null: its streams are pipes. A shell's stand-in gets them too: make runs several at once. */
+  /**
+   * Describes the program's terminal, or returns null if it gets pipes. With -c it always gets
+   * pipes, because make runs several shells at once.
+   */
   private JsonValue.Members terminal() {
     boolean here = run.caller().terminal().in() && run.caller().terminal().out();
     boolean unwanted = in.has(NO_TERMINAL) || in.has(NO_INPUT) || in.has(PURE_CPU) || in.has(LINES);
@@ -132,10 +139,13 @@ final class RunRequest {
         .put("stderr_apart", !run.caller().terminal().err());
   }
 
-  /** Null: what it reads and writes comes and goes by way of this process. */
+  /**
+   * Describes the caller's pipes for direct use, or returns null if this process must relay the
+   * streams.
+   */
   private JsonValue.Members pipes() {
     Pipes mine = Pipes.of(run.caller().signals().pid());
-    // Who comes again to a detached program could not have the pipes of the first.
+    // A client that reattaches to a detached program could not use the first client's pipes.
     if (mine == null || in.has(DETACH) || in.has(LINES)) {
       return null;
     }
@@ -196,7 +206,7 @@ final class RunRequest {
     return resources.all().isEmpty() ? null : resources;
   }
 
-  /** MOSIX's number is one of megabytes. */
+  /** A bare number means megabytes, as in MOSIX. */
   private static double megabytes(String text) {
     boolean plain = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
     return Units.megabytes("-m", plain ? text + "M" : text);
@@ -235,7 +245,7 @@ final class RunRequest {
     return null;
   }
 
-  /** The nodes among which it must run; empty: any. */
+  /** Returns the nodes that the program may run on, or an empty list for any node. */
   List<String> on() {
     List<String> named = new ArrayList<>();
     if (in.has(ON)) {

@@ -1,2 +1,2 @@
-/** {@code mosrun} and its kin: a program that runs elsewhere as if it ran here. */
+/** {@code mosrun} and related tools, which run a program on another node as if it were local. */
 package dev.mosey.tools.run;

@@ -27,9 +27,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 
 /**
- * One command for one front: reads what was typed, runs it, sends what it prints. The form of what
- * is exchanged is described in {@code front.c}. When the front goes away the command is
- * interrupted.
+ * Serves one connection from the native front end: reads the command, runs it and sends back its
+ * output. The command is interrupted if the front end disconnects. The wire format is described in
+ * {@code front.c}.
  */
 final class FrontConnection {
   private static final int REQUEST_MOST = 1 << 20;
@@ -39,7 +39,7 @@ final class FrontConnection {
   private static final int SIZE_MOST = 0xfff;
   private static final int SIGNAL_MOST = 0x7f;
 
-  /** So many keep their streams' windows here; others have a JVM of their own. */
+  /** Bounds the memory used for stream buffers. Further attached commands start their own JVM. */
   private static final int ATTACHED_MOST = 64;
 
   private static final AtomicInteger ATTACHED = new AtomicInteger();
@@ -54,9 +54,10 @@ final class FrontConnection {
   private volatile boolean over;
 
   /**
-   * A conversation that has not begun.
+   * Wraps an accepted connection.
    *
-   * @param place where this process lives; fronts that live elsewhere are sent away
+   * @param place the namespaces and root directory of this process; a front end with different ones
+   *     must fall back to the launcher
    */
   FrontConnection(SocketChannel channel, String place) {
     this.place = place;
@@ -66,7 +67,7 @@ final class FrontConnection {
             new BufferedOutputStream(Channels.newOutputStream(channel), HEAD + PART));
   }
 
-  /** Runs it to its end. */
+  /** Reads the request and runs the command to completion. */
   void run() throws IOException {
     int length = in.readInt();
     if (length < 0 || length > REQUEST_MOST) {
@@ -88,7 +89,7 @@ final class FrontConnection {
     List<String> arguments = words.list();
     Map<String, String> environment = CallerEnvironment.of(words.bytes());
     if (RawArguments.areDoubtful(arguments)) {
-      // The launcher's JVM sees the bytes that were typed, and refuses what is no text.
+      // The launcher's JVM can read the raw arguments and reject invalid UTF-8.
       send('f', new byte[0], 0, 0);
       return;
     }
@@ -122,7 +123,7 @@ final class FrontConnection {
             environment, directory, new Input(), stream('o'), stream('e'), terminal, signals);
     int status = Main.run(tool, arguments, caller);
     end(status);
-    input.add(new byte[0]); // for whoever still waits for it
+    input.add(new byte[0]); // unblocks a thread that is still reading stdin
   }
 
   private void end(int status) throws IOException {
@@ -138,7 +139,7 @@ final class FrontConnection {
         Integer.parseInt(facts[1]));
   }
 
-  /** Takes standard input and signals from the front, and notices when it goes away. */
+  /** Receives stdin data and signals until the front end disconnects. */
   private void listen() {
     try {
       while (true) {
@@ -189,7 +190,7 @@ final class FrontConnection {
     return new PrintStream(new BufferedOutputStream(frames, PART), atOnce, StandardCharsets.UTF_8);
   }
 
-  /** Standard input of the front, asked for only when the tool reads it. */
+  /** The front end's standard input, requested only when the tool reads from it. */
   private final class Input extends InputStream {
     private byte[] part = new byte[0];
     private int at;
@@ -224,16 +225,16 @@ final class FrontConnection {
     }
   }
 
-  /** Has the front do something, unless it has gone away. */
+  /** Sends a frame without payload, ignoring a disconnected front end. */
   private void ask(char type) {
     try {
       send(type, new byte[0], 0, 0);
     } catch (IOException gone) {
-      // Whoever reads from it is told.
+      // The receiving thread handles the disconnect.
     }
   }
 
-  /** The terminal of the front, which knows by itself whether it may change it. */
+  /** The front end's terminal. The front end itself checks whether it may change the settings. */
   private final class Lent implements Tty {
     private volatile Size size = new Size(0, 0);
     private volatile boolean isInForeground;
@@ -264,7 +265,7 @@ final class FrontConnection {
     }
   }
 
-  /** The signals to the front. */
+  /** The signals that the front end forwards. */
   private final class Heard implements Signals {
     private volatile IntConsumer listener;
     private volatile long pid;
@@ -304,13 +305,13 @@ final class FrontConnection {
       try {
         FrontConnection.this.end(status);
       } catch (IOException gone) {
-        // It has ended already.
+        // The front end has already exited.
       }
       worker.interrupt();
     }
   }
 
-  /** The strings of a request. */
+  /** Reads the length-prefixed strings of a request. */
   private static final class Strings {
     private final DataInputStream from;
 

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Runs tools for the native fronts of one user. Started by a front when commands come one after the
- * other; ends by itself when none has come for a while.
+ * A resident JVM that runs tools for one user's native front ends. A front end starts it when
+ * commands arrive in quick succession, and it exits after an idle period.
  */
 public final class ToolServer implements AutoCloseable {
   private static final Duration IDLE = Duration.ofMinutes(5);
@@ -29,10 +29,10 @@ public final class ToolServer implements AutoCloseable {
   private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
 
   /**
-   * Listens.
+   * Binds the server socket.
    *
-   * @param path of the socket, in a directory that is the user's own
-   * @throws IOException when it can't
+   * @param path the socket path, in a directory that is private to the user
+   * @throws IOException if the socket cannot be created
    */
   ToolServer(Path path) throws IOException {
     this.path = path;
@@ -51,7 +51,10 @@ public final class ToolServer implements AutoCloseable {
     server.serve();
   }
 
-  /** The same as the front says of itself: namespaces, and the root directory. */
+  /**
+   * Identifies this process's namespaces and root directory, in the format that the front end
+   * sends.
+   */
   private static String place() throws IOException {
     StringBuilder place = new StringBuilder();
     for (String space : new String[] {"mnt", "net", "user", "pid"}) {
@@ -60,12 +63,12 @@ public final class ToolServer implements AutoCloseable {
     return place.append(Files.getAttribute(Path.of("/proc/self/root/"), "unix:ino")).toString();
   }
 
-  /** How many commands run now. */
+  /** Returns the number of running commands. */
   int active() {
     return active.get();
   }
 
-  /** Takes fronts until it is closed. */
+  /** Accepts connections until the server is closed. */
   void serve() {
     while (true) {
       try {
@@ -84,7 +87,7 @@ public final class ToolServer implements AutoCloseable {
         new FrontConnection(channel, place).run();
       }
     } catch (IOException | RuntimeException gone) {
-      // The front falls back, or has gone away: there is nobody to tell.
+      // The front end has disconnected or will fall back, so the error cannot be reported.
     } finally {
       lastNanos.set(System.nanoTime());
       active.decrementAndGet();
@@ -94,7 +97,7 @@ public final class ToolServer implements AutoCloseable {
   private void endWhenIdle() {
     while (true) {
       try {
-        // sleeps because being idle is the absence of events
+        // sleeps because no event signals that the server is idle
         Thread.sleep(LOOK_MILLIS);
       } catch (InterruptedException nobodyDoesThat) {
         return;
@@ -104,7 +107,7 @@ public final class ToolServer implements AutoCloseable {
         try {
           close();
         } catch (IOException ended) {
-          // It ends anyway.
+          // The process exits regardless.
         }
         Runtime.getRuntime().halt(0);
       }

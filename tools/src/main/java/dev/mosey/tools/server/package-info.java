@@ -1,2 +1,2 @@
-/** The resident server that runs tools for the native front, so that no JVM has to start. */
+/** The resident server that runs tools for the native front end, which avoids JVM startup time. */
 package dev.mosey.tools.server;

@@ -11,13 +11,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * What stands for Slurm's partitions: one that has all nodes, and for each label the nodes that
- * bear it.
+ * Emulates Slurm partitions: a default partition with all nodes, and one partition per node label.
  *
- * @param nodes by the name of the partition, the one of all first
+ * @param nodes the nodes by partition name, with the default partition first
  */
 record Partitions(Map<String, List<JsonValue>> nodes) {
-  /** The one that has all nodes. */
+  /** The default partition, which contains all nodes. */
   static final String ALL = "mosey";
 
   static Partitions read(Client client) {
@@ -37,7 +36,7 @@ record Partitions(Map<String, List<JsonValue>> nodes) {
     return node.texts("labels").stream().filter(label -> !label.equals(Resources.MOVES_ANY));
   }
 
-  /** Those of the named ones that there are; all for null. */
+  /** Keeps only the partitions in a comma-separated list. A null list keeps all. */
   Partitions only(String typed) {
     if (typed == null) {
       return this;
@@ -47,7 +46,7 @@ record Partitions(Map<String, List<JsonValue>> nodes) {
     return new Partitions(named);
   }
 
-  /** The names of the nodes in any of them. */
+  /** Returns the names of the nodes in any of these partitions. */
   List<String> nodeNames() {
     return nodes.values().stream()
         .flatMap(List::stream)
@@ -56,12 +55,12 @@ record Partitions(Map<String, List<JsonValue>> nodes) {
         .toList();
   }
 
-  /** In which a job is: what its submit has named, be there such nodes or not. */
+  /** Returns the partition that a job was submitted to, whether or not it exists. */
   static String of(JsonValue job) {
     return job.text("partition", ALL);
   }
 
-  /** Whether a job is in one of those that were typed; in any for null. */
+  /** True if the job is in a partition of the comma-separated list, or if the list is null. */
   static boolean has(String typed, JsonValue job) {
     return typed == null
         || Stream.of(of(job).split(",")).anyMatch(List.of(typed.split(","))::contains);

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** {@code sacct}. */
+/** Implements the Slurm-compatible {@code sacct} command, which shows job accounting data. */
 public final class Sacct {
   private static final SlurmArguments WORDS =
       new SlurmArguments(
@@ -34,7 +34,7 @@ public final class Sacct {
   private static final String BRIEF = "JobID,State,ExitCode";
   private static final Pattern FIELD = Pattern.compile("(\\w+)(?:%(-?)(\\d+))?");
 
-  /** Where it is not the usual one. */
+  /** Column widths that differ from the default. */
   private static final Map<String, Integer> WIDTHS =
       Map.of("jobid", 12, "jobidraw", 12, "exitcode", 8, "submit", 19, "start", 19, "end", 19);
 
@@ -144,7 +144,9 @@ public final class Sacct {
     return query.substring(0, query.length() - 1);
   }
 
-  /** {@code now-2days}, {@code 08:30}, {@code 2030-01-31}, with a time behind T; today if none. */
+  /**
+   * Parses a time such as {@code now-2days}, {@code 08:30} (today) or {@code 2030-01-31[T08:30]}.
+   */
   static Instant time(String option, String text, Instant now, ZoneRules zone) {
     try {
       LocalDateTime local = LocalDateTime.ofInstant(now, zone.getOffset(now));
@@ -198,7 +200,7 @@ public final class Sacct {
     return columns;
   }
 
-  /** As Slurm writes it, however it was typed. */
+  /** Returns a column header with Slurm's capitalization. */
   private static String head(String name, String typed) {
     return switch (name) {
       case "jobid" -> "JobID";

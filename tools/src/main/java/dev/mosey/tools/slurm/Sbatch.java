@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** {@code sbatch}: a submit of a script, told and answered as Slurm has it. */
+/**
+ * Implements the Slurm-compatible {@code sbatch} command on top of {@code mosq submit --script}.
+ */
 public final class Sbatch {
   private static final String NAME = "sbatch";
 
@@ -167,14 +169,17 @@ public final class Sbatch {
     words.addAll(operands.isEmpty() || wraps ? operands : operands.subList(1, operands.size()));
     Command<CommandContext> tool =
         CommandContext.command(NAME, "")
-            .verbs(Mosq.command().verbs().subList(0, 1)); // by whose name it speaks
+            .verbs(Mosq.command().verbs().subList(0, 1)); // so that messages start with "sbatch"
     try (CommandContext submit =
         new CommandContext(Parser.parse(tool, words), caller(run.caller(), options))) {
       return SubmitCommand.script(submit, options, id -> say(run, options, id));
     }
   }
 
-  /** Without what Slurm would say of the job in which this one is submitted. */
+  /**
+   * Returns a caller without the SLURM variables of an enclosing job. With --wrap, its stdin is the
+   * generated script.
+   */
   private static Caller caller(Caller typed, SbatchOptions options) {
     Map<String, String> environment = new TreeMap<>(typed.environment());
     environment.keySet().removeIf(name -> name.startsWith("SLURM_") || name.startsWith("SLURMD_"));

@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What sbatch is told, on its command line and by the lines {@code #SBATCH} of a script, and the
- * words that tell {@code mosq submit} the same. What would change the result is refused; what only
- * a cluster with accounts needs is passed over, and said once.
+ * Collects sbatch options from the command line and from {@code #SBATCH} directives, and translates
+ * them to {@code mosq submit} arguments. Unsupported options are rejected if they would change the
+ * job's result; others, such as accounting options, are ignored with one warning.
  */
 public final class SbatchOptions {
   private static final SlurmArguments WORDS =
@@ -41,7 +41,9 @@ public final class SbatchOptions {
               + " spread-job use-min-nodes reboot ignore-pbs",
           "cpus-per-gpu: mem-per-gpu: bb: bbf: container: export-file: cluster-constraint:");
 
-  /** All that follows in {@link #WORDS} is passed over. */
+  /**
+   * The options accepted without a warning. The others in {@link #WORDS} are reported as ignored.
+   */
   private static final String USED =
       " job-name output error input ntasks nodes cpus-per-task mem mem-per-cpu time array"
           + " dependency chdir workdir hold begin nodelist exclude constraint gpus gpus-per-node"
@@ -59,17 +61,17 @@ public final class SbatchOptions {
 
   private final Map<String, String> given = new LinkedHashMap<>();
 
-  /** Those that there are of the partitions that were named. */
+  /** The requested partitions that exist. */
   private Partitions partitions = new Partitions(Map.of());
 
-  /** Of sbatch alone; else null. */
+  /** The script name if the command is sbatch, otherwise null. */
   private String script;
 
   /**
-   * Reads more, which goes before what was read earlier.
+   * Parses more options, which override earlier ones.
    *
-   * @return what stands behind the options: the script and its arguments
-   * @throws Failure wrong usage
+   * @return the operands: the script and its arguments
+   * @throws Failure a usage error if an option is invalid or unsupported
    */
   public List<String> read(List<String> words) {
     SlurmArguments.Read read = WORDS.read(words);
@@ -83,12 +85,14 @@ public final class SbatchOptions {
     return read.operands();
   }
 
-  /** Takes over what others say that is not said here. */
+  /** Copies the options that are not already set. */
   public void readBefore(SbatchOptions others) {
     others.given.forEach(given::putIfAbsent);
   }
 
-  /** All has been read; {@code client} asks which partitions there are. */
+  /**
+   * Resolves the partitions and applies sbatch's defaults. Call after all options have been parsed.
+   */
   public void complete(Client client) {
     if (has("partition")) {
       partitions = Partitions.read(client).only(text("partition"));
@@ -107,7 +111,7 @@ public final class SbatchOptions {
     return given.get(name);
   }
 
-  /** What was given and changes nothing here. */
+  /** Returns the given options that have no effect in Mosey. */
   public List<String> passedOver() {
     return given.keySet().stream()
         .filter(name -> !USED.contains(" " + name + " "))
@@ -116,7 +120,7 @@ public final class SbatchOptions {
         .toList();
   }
 
-  /** The options of {@code mosq submit} that say the same. */
+  /** Returns the equivalent arguments for {@code mosq submit}. */
   public List<String> submitWords(Caller caller) {
     List<String> words = new ArrayList<>();
     long tasks = tasks();
@@ -152,12 +156,12 @@ public final class SbatchOptions {
     return new SlurmArguments.Read(given, List.of());
   }
 
-  /** What sbatch has where nobody has said it: the name of its script, and a file of output. */
+  /** Enables sbatch's defaults for the job name and the output file. */
   void isFor(String scriptName) {
     script = scriptName;
   }
 
-  /** Relative to where the job runs. */
+  /** Returns a file option, resolved against --chdir. */
   private String file(String name) {
     String text = text(name);
     boolean elsewhere = text != null && has("chdir") && !text.startsWith("/");
@@ -188,7 +192,7 @@ public final class SbatchOptions {
     return Long.parseLong(text);
   }
 
-  /** How many run at the same time on the one node that a task has here. */
+  /** Returns the number of Slurm tasks, which must all run on a single node. */
   private long tasks() {
     String nodes = text("nodes");
     String least = nodes == null ? "1" : nodes.split("-", 2)[0];
@@ -233,10 +237,10 @@ public final class SbatchOptions {
               default -> 1;
             };
     long all = (long) Math.ceil(megabytes * (each ? cores : 1));
-    return all == 0 ? null : all + "M"; // 0 is all that a node has
+    return all == 0 ? null : all + "M"; // in Slurm, 0 means all of a node's memory
   }
 
-  /** Minutes, MM:SS, HH:MM:SS, D-HH, D-HH:MM or D-HH:MM:SS; null for no limit. */
+  /** Converts minutes, MM:SS, HH:MM:SS or D-HH[:MM[:SS]] to seconds. Returns null for no limit. */
   static String timeLimit(String text) {
     if (text.equalsIgnoreCase("UNLIMITED") || text.equalsIgnoreCase("INFINITE")) {
       return null;
@@ -252,8 +256,7 @@ public final class SbatchOptions {
           null);
     }
     long seconds = 0;
-    // Behind days the first is hours; without them one alone is minutes, and so is the first of
-    // two.
+    // The first field is hours if it follows days or is one of three; otherwise it is minutes.
     int unit = dash > 0 || parts.length == 3 ? 3600 : 60;
     for (String part : parts) {
       seconds += Long.parseLong(part) * unit;
@@ -299,7 +302,9 @@ public final class SbatchOptions {
     return "+" + Long.parseLong(later.group(1)) * unit + "s";
   }
 
-  /** A job may run where any of its partitions is, and a label must always be there. */
+  /**
+   * Expands several partitions to a node list, because --where would require all of their labels.
+   */
   private String anyOfSeveral() {
     return partitions.nodes().size() > 1 && !partitions.nodes().containsKey(Partitions.ALL)
         ? String.join(",", partitions.nodeNames())
@@ -322,7 +327,7 @@ public final class SbatchOptions {
     return text == null ? null : text.replace('&', ',');
   }
 
-  /** Of {@code gpu:a100:2} the name and how many there are. */
+  /** Converts requests such as {@code gpu:a100:2} to {@code gpu=2}, dropping the type. */
   private String devices(long tasks) {
     List<String> needs = new ArrayList<>();
     for (String name : List.of("gpus", "gpus-per-node", "gpus-per-task", "gres")) {
@@ -345,7 +350,7 @@ public final class SbatchOptions {
     return text == null || text.startsWith("-") || text.equals("0") ? null : Integer.toString(NICE);
   }
 
-  /** The job's home has a program for it, or nobody is told. */
+  /** Builds the --notify command, which does nothing if the job's home has no mail program. */
   private String mail() {
     String types = has("mail-type") ? text("mail-type").toUpperCase(Locale.ROOT) : "NONE";
     boolean always = types.contains("END") || types.contains("ALL");
@@ -412,7 +417,7 @@ public final class SbatchOptions {
       }
     }
     if (!all) {
-      // As after a login, as far as that can be known here.
+      // Approximate a login environment.
       Stream.of("PATH", "HOME", "USER", "SHELL", "LANG")
           .filter(name -> caller.variable(name) != null && !names.contains(name))
           .forEach(names::add);
@@ -420,7 +425,7 @@ public final class SbatchOptions {
     }
   }
 
-  /** What a program reads that was written for Slurm, but for what its host knows. */
+  /** Returns the SLURM variables that are known at submission. The host adds the rest. */
   private Map<String, String> variables(Caller caller, long tasks, long cores) {
     Map<String, String> variables = new LinkedHashMap<>();
     variables.put("SLURM_CLUSTER_NAME", "mosey");
@@ -470,12 +475,12 @@ public final class SbatchOptions {
     }
   }
 
-  /** As it was typed; or null. */
+  /** Returns the value of {@code --partition}, or null. */
   public String partition() {
     return text("partition");
   }
 
-  /** Whether its output goes behind what is in its files; null when that was not said. */
+  /** Returns true to append to the output files, false to truncate them, or null if unspecified. */
   public Boolean appends() {
     String mode = text("open-mode");
     if (mode != null && !mode.matches("a(ppend)?|t(runcate)?")) {
@@ -485,7 +490,7 @@ public final class SbatchOptions {
     return mode == null ? null : mode.startsWith("a");
   }
 
-  /** The signal that it gets before its time is up, or null. */
+  /** Returns the signal to send before the time limit, or null. */
   public Signal signal() {
     if (!has("signal")) {
       return null;
@@ -505,6 +510,6 @@ public final class SbatchOptions {
         wish.group(2), wish.group(3) == null ? 60 : Integer.parseInt(wish.group(3)), batch);
   }
 
-  /** As {@code --signal} has it; {@code batch}: for the script itself. */
+  /** A parsed {@code --signal} option. If {@code batch} is true, the script itself is signalled. */
   public record Signal(String name, int seconds, boolean batch) {}
 }

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** {@code scancel}. */
+/** Implements the Slurm-compatible {@code scancel} command, which cancels or signals jobs. */
 public final class Scancel {
   private static final SlurmArguments WORDS =
       new SlurmArguments(

@@ -13,7 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** {@code scontrol}: what scripts ask of it, and the verbs for jobs that have an equal. */
+/**
+ * Implements the {@code scontrol} queries that scripts use, and the job subcommands that have a
+ * Mosey equivalent.
+ */
 public final class Scontrol {
   private static final SlurmArguments WORDS =
       new SlurmArguments(
@@ -176,7 +179,7 @@ public final class Scontrol {
     }
   }
 
-  /** {@code n[1-3,07],login} as single names. */
+  /** Expands a host list such as {@code n[1-3,07],login} to individual names. */
   static List<String> hostNames(String list) {
     return NAMES
         .matcher(list)

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** {@code sinfo}. */
+/** Implements the Slurm-compatible {@code sinfo} command, which lists partitions and nodes. */
 public final class Sinfo {
   private static final SlurmArguments WORDS =
       new SlurmArguments(
@@ -80,7 +80,7 @@ public final class Sinfo {
     List<String> letters = columns.stream().map(Column::name).toList();
     boolean apart = letters.contains("P") || letters.contains("R");
     String wanted = read.has("partition") || apart ? read.text("partition") : Partitions.ALL;
-    boolean whole = List.of("P", "R", "a", "l").containsAll(letters); // of nodes nothing is asked
+    boolean whole = List.of("P", "R", "a", "l").containsAll(letters); // no per-node fields
     partitions
         .only(wanted)
         .nodes()
@@ -170,7 +170,7 @@ public final class Sinfo {
         : running < node.number("slots") ? "mix" : "alloc";
   }
 
-  /** As {@code scontrol show partition} has it. */
+  /** Formats a partition for {@code scontrol show partition}. */
   static String partition(String name, List<JsonValue> nodes) {
     return "PartitionName="
         + name
@@ -182,7 +182,7 @@ public final class Sinfo {
         + value("N", name, nodes);
   }
 
-  /** As {@code scontrol show node} has it. */
+  /** Formats a node for {@code scontrol show node}. */
   static String node(JsonValue node) {
     return "NodeName="
         + node.text("name")

@@ -7,16 +7,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A command line as Slurm's commands read it: of an option that is given again the last value
- * counts, and a long name may be cut short. What is read is a map from an option's long name to its
- * value, and what stands behind the options.
+ * Parses a command line as Slurm's commands do: the last value of a repeated option wins, and long
+ * names may be abbreviated.
  */
 final class SlurmArguments {
-  /** How an option takes its value. */
+  /** Whether an option takes a value. The ordinal is the number of colons in its specification. */
   private enum Takes {
     NONE,
     ONE,
-    /** One that stands in the same word, if any. */
+    /** An optional value, which must be part of the same argument. */
     MAYBE
   }
 
@@ -26,10 +25,10 @@ final class SlurmArguments {
   private final boolean stops;
 
   /**
-   * The options of a command, each as {@code n,name:}; the letter may be missing, a colon says that
-   * it takes a value, and two that it may.
+   * Creates a parser from getopt-style specifications such as {@code n,name:}. The letter may be
+   * omitted. One colon means a required value, and two mean an optional value.
    *
-   * @param stops whether the first word that is no option ends them
+   * @param stops true if the first operand ends option parsing
    */
   SlurmArguments(String command, boolean stops, String... known) {
     this.command = command;
@@ -47,7 +46,7 @@ final class SlurmArguments {
     }
   }
 
-  /** What was read. */
+  /** The option values, keyed by long name, and the operands. */
   record Read(Map<String, String> options, List<String> operands) {
     boolean has(String name) {
       return options.containsKey(name);
@@ -59,9 +58,9 @@ final class SlurmArguments {
   }
 
   /**
-   * Reads it.
+   * Parses the arguments.
    *
-   * @throws Failure wrong usage
+   * @throws Failure a usage error for an unknown option or a missing or unexpected value
    */
   Read read(List<String> words) {
     Map<String, String> found = new LinkedHashMap<>();
@@ -122,7 +121,7 @@ final class SlurmArguments {
     return next;
   }
 
-  /** Of jobs all are meant that are named. */
+  /** Stores a value. Repeated --jobs values accumulate; for other options the last one wins. */
   private static void put(Map<String, String> found, String name, String value) {
     found.merge(name, value, (old, last) -> name.equals("jobs") ? old + "," + last : last);
   }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What squeue and sacct can print of a job, by the name that sacct and {@code squeue -O} have. */
+/** Formats job fields for squeue and sacct, by the field names of sacct and {@code squeue -O}. */
 final class SlurmFields {
-  /** These are known of the tasks of an array without asking for each. */
+  /** The fields that are known for array tasks without fetching each task. */
   private static final Set<String> PLAIN =
       Set.of(
           "jobid",
@@ -44,7 +44,7 @@ final class SlurmFields {
   private final ZoneRules zone;
   private final boolean accounting;
 
-  /** In a time zone; {@code accounting}: as sacct has them. */
+  /** Creates a formatter. If {@code accounting} is true, it follows the conventions of sacct. */
   SlurmFields(ZoneRules zone, boolean accounting) {
     this.zone = zone;
     this.accounting = accounting;
@@ -54,7 +54,7 @@ final class SlurmFields {
     return !PLAIN.containsAll(names);
   }
 
-  /** The value of a field; Slurm has many that are nothing here. */
+  /** Returns a field's value, or a placeholder for Slurm fields that Mosey does not have. */
   String of(SlurmJob job, String name) {
     return switch (name) {
       case "jobid" -> accounting ? job.id() : job.number();
@@ -97,7 +97,7 @@ final class SlurmFields {
     };
   }
 
-  /** Of the time that it may take what is left after so long. */
+  /** Formats the time limit minus the elapsed time. */
   private String limit(SlurmJob job, long seconds) {
     double limit = job.json().number("time_limit_seconds");
     return Double.isNaN(limit)
@@ -115,9 +115,12 @@ final class SlurmFields {
     return Double.isNaN(bytes) ? "" : (long) (bytes / 1024) + "K";
   }
 
-  /** A column of a table. */
+  /** An output column. A width of 0 disables padding and truncation. */
   record Column(String name, String head, int width, boolean right, String behind) {
-    /** Ids are never cut: what is left of one means another job. */
+    /**
+     * Pads or truncates a value. Ids are never truncated, because a prefix could be another job's
+     * id.
+     */
     String fit(String value, String cutSign) {
       String text = value;
       if (width > 0

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A job, a task of an array, or all of its tasks that wait, as Slurm shows them.
+ * One row of Slurm-style output: a job, an array task, or all pending tasks of an array.
  *
- * @param json as the node sent it; of tasks that wait that of their array
- * @param tasks indices, {@code 3} or {@code 4-9,12}; null of a job of one task
- * @param word Mosey's word for the state
+ * @param json the job or task as returned by the API; for pending tasks, their array
+ * @param tasks the array indices, such as {@code 3} or {@code 4-9,12}; null if not an array
+ * @param word the name of the state in Mosey
  */
 record SlurmJob(JsonValue json, String tasks, String word) {
   /** Slurm's states by their short names. */
@@ -57,7 +57,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
       case "cancelled" -> State.CA;
       case "lost" -> State.NF;
       case "failed" -> failedState();
-      // What its host does not tell is going on as far as anybody knows.
+      // This includes "unknown": a task on an unreachable host is assumed to be running.
       default -> State.R;
     };
   }
@@ -70,7 +70,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     return cause == Cause.MEMORY_LIMIT || cause == Cause.OUT_OF_MEMORY ? State.OOM : State.F;
   }
 
-  /** {@code 17384729102_3}, {@code 17384729102_[4-9]}. */
+  /** Returns the Slurm-style id, such as {@code 17384729102_3} or {@code 17384729102_[4-9]}. */
   String id() {
     String job = arrayNumber();
     return tasks == null
@@ -82,12 +82,12 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     return word.equals("waiting") || word.equals("held");
   }
 
-  /** That of the whole array. */
+  /** Returns the numeric id of the whole job or array. */
   String arrayNumber() {
     return Long.toString(JobNumber.of(ProcessId.parse(json.text("job")).jobId().process(-1)));
   }
 
-  /** Digits only; of several tasks their array's. */
+  /** Returns the numeric id. A group of pending tasks uses the id of its array. */
   String number() {
     boolean one = tasks != null && tasks.matches("\\d+") && !isGroup();
     ProcessId job = ProcessId.parse(json.text("job"));
@@ -103,7 +103,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
         : command.getFirst().substring(command.getFirst().lastIndexOf('/') + 1);
   }
 
-  /** Slurm's word for why it waits, or how it ended. */
+  /** Returns Slurm's reason code for a pending or failed job. */
   String reason() {
     return switch (state()) {
       case PD ->
@@ -123,7 +123,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     return Double.isNaN(ran) ? 0 : (long) ran;
   }
 
-  /** {@code [D-][H:]MM:SS}; with all parts as sacct has it. */
+  /** Formats a duration as {@code [D-][H:]MM:SS}, or always with hours as sacct does. */
   static String duration(long seconds, boolean full) {
     long days = seconds / 86_400;
     long hours = seconds / 3600 % 24;
@@ -134,7 +134,10 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     return hours > 0 ? hours + ":" + clock : clock.replaceFirst("^0", "");
   }
 
-  /** A time of its life by the caller's clock, or what there is in its place. */
+  /**
+   * Formats a timestamp field in the caller's time zone, or returns the placeholder if it is
+   * missing.
+   */
   String time(String field, ZoneRules zone, String absent) {
     Instant at = Units.instant(json.text(field));
     return at == null
@@ -153,7 +156,7 @@ record SlurmJob(JsonValue json, String tasks, String word) {
     return Double.isNaN(megabytes) ? "0" : (long) megabytes + "M";
   }
 
-  /** Status and signal: {@code 1:0}. */
+  /** Formats the exit code and signal like {@code 1:0}. */
   String exit() {
     JsonValue exit = json.get("exit");
     return exit.text("code", "0") + ":" + exit.text("signal", "0");

@@ -13,28 +13,33 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Finds jobs for Slurm's commands, with the tasks of arrays as these show them. */
+/** Fetches jobs for the Slurm-compatible commands and expands arrays into rows as Slurm does. */
 public final class SlurmJobs {
   private static final int AT_ONCE = 100;
 
-  /** {@code 17384729102}, and of an array {@code _3}, {@code _[1,4-9%2]}; a step is its job's. */
+  /**
+   * Matches a job id with an optional array suffix such as {@code _3} or {@code _[1,4-9%2]}. A step
+   * suffix is ignored.
+   */
   private static final Pattern ID =
       Pattern.compile("([^_\\[\\]]+?)(?:_\\[?([\\d,:-]+)(?:%\\d+)?]?)?(?:\\.(?:batch|extern))?");
 
   private final CommandContext run;
   private final boolean wantsDetails;
 
-  /** Jobs; {@code wantsDetails}: more is wanted of each task than its state. */
+  /**
+   * Creates a lookup. If {@code wantsDetails} is false, only the state of array tasks is fetched.
+   */
   SlurmJobs(CommandContext run, boolean wantsDetails) {
     this.run = run;
     this.wantsDetails = wantsDetails;
   }
 
-  /** What Slurm calls these, as nodes understand it: {@code 17384729102.4-9}. */
+  /** Converts Slurm-style ids to the API's form, such as {@code 17384729102.4-9}. */
   public static List<String> ids(List<String> typed) {
     List<String> ids = new ArrayList<>();
     for (String word : typed) {
-      // Commas stand between ids, and between the tasks of one.
+      // Split at commas between ids, but not at those inside brackets.
       for (String each : word.split(",(?![^\\[]*])")) {
         Matcher id = ID.matcher(each.strip());
         if (!id.matches() || id.group(2) == null) {
@@ -48,14 +53,14 @@ public final class SlurmJobs {
     return ids;
   }
 
-  /** By a query of {@code /jobs}. */
+  /** Returns the jobs that match a {@code /jobs} query. */
   List<SlurmJob> listed(String query) {
     JsonValue page = Pages.all(run.client(), "/jobs?scope=cluster" + query, Long.MAX_VALUE);
     run.notes(page);
     return opened(page.get("items").items());
   }
 
-  /** By what their users call them; what is not there is left out. */
+  /** Returns the jobs with these Slurm-style ids, omitting unknown ones. */
   List<SlurmJob> named(List<String> typed) {
     List<JsonValue> items = new ArrayList<>();
     List<String> ids = new ArrayList<>();

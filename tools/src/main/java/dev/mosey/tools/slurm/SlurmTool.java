@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToIntBiFunction;
 
-/** What Slurm's commands have in common: their words are read as Slurm reads them. */
+/** Shared support for the Slurm-compatible commands: argument parsing, help and version output. */
 final class SlurmTool {
   /** The last paragraph of each command's help. */
   static final String COMMON_HELP =
@@ -23,7 +23,7 @@ final class SlurmTool {
 
   private SlurmTool() {}
 
-  /** A command whose options are Slurm's. */
+  /** Defines a command whose arguments are parsed by Slurm's rules. */
   static Command<CommandContext> of(
       String name,
       String summary,
@@ -33,8 +33,8 @@ final class SlurmTool {
   }
 
   /**
-   * The same for a command that parses its own arguments. Every argument reaches the action as an
-   * operand, so options and operands that are added to this model only appear in the help.
+   * Defines a command that parses its own arguments. Every argument reaches the action as an
+   * operand, so options and operands that are added to the command only appear in the help.
    */
   static Command<CommandContext> model(String name, String summary) {
     return CommandContext.command(name, summary)
@@ -62,13 +62,13 @@ final class SlurmTool {
     return answersItself(run, read) ? 0 : does.applyAsInt(run, read);
   }
 
-  /** Whether nothing more was wanted than help or the version. */
+  /** Prints the help or the version if requested, and returns true in that case. */
   static boolean answersItself(CommandContext run, SlurmArguments.Read read) {
     if (!read.has("help") && !read.has("usage") && !read.has("version")) {
       return false;
     }
     Command<CommandContext> tool = run.in().tool();
-    // Programs look for Slurm's name in it.
+    // Workflow tools look for "slurm" in the version output.
     run.out()
         .print(
             read.has("version")

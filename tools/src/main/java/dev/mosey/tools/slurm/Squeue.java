@@ -21,9 +21,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** {@code squeue}. */
+/** Implements the Slurm-compatible {@code squeue} command, which lists the queue. */
 public final class Squeue {
-  /** How long what has ended is shown where all states are wanted. */
+  /** How long finished jobs remain listed when {@code --states} selects them. */
   static final Duration ENDED_SHOWN = Duration.ofHours(1);
 
   private static final SlurmArguments WORDS =
@@ -40,7 +40,7 @@ public final class Squeue {
   private static final Pattern NAMED = Pattern.compile("([A-Za-z_]+)(?::([-.]?)(\\d*)([^,]*))?,?");
   private static final int NAMED_WIDTH = 20;
 
-  /** Letters of {@code -o}, with the field and the heading of each. */
+  /** Maps each {@code -o} letter to its field name and column header. */
   private static final Map<Character, String> LETTERS =
       Map.ofEntries(
           Map.entry('i', "jobarrayid JOBID"),
@@ -124,7 +124,7 @@ public final class Squeue {
     List<String> names = columns.stream().map(Column::name).toList();
     Set<State> states = states(read.text("states"));
     SlurmJobs jobs = new SlurmJobs(run, SlurmFields.needDetails(names));
-    // Its value may stand behind it, as that of an option does that must have one.
+    // The value of --jobs is optional, so ids in a separate argument arrive as operands.
     List<String> ids = read.has("jobs") ? new ArrayList<>(read.operands()) : new ArrayList<>();
     ids.add(read.has("jobs") ? read.text("jobs") : "");
     boolean byId = !String.join("", ids).isEmpty();
@@ -171,7 +171,9 @@ public final class Squeue {
         && (user == null || List.of(user.split(",")).contains(job.json().text("user")));
   }
 
-  /** Those that were asked for: {@code PD,running}, {@code all}; else what has not ended. */
+  /**
+   * Parses a state list such as {@code PD,running} or {@code all}. Null selects unfinished jobs.
+   */
   static Set<State> states(String typed) {
     if (typed == null) {
       return EnumSet.range(State.PD, State.CG);

@@ -1,2 +1,2 @@
-/** Slurm's commands, for scripts and programs that know nothing else. */
+/** Slurm-compatible commands for existing scripts and workflow tools. */
 package dev.mosey.tools.slurm;

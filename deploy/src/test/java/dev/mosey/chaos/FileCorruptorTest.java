@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FileCorruptorTest {
   @TempDir private Path data;
 
-  /** A block has 32,768 bytes, and a header 7. */
+  /** A RocksDB log block is 32,768 bytes, and a record header is 7 bytes. */
   @ParameterizedTest
   @CsvSource({
     "1000, 1000, 1150",

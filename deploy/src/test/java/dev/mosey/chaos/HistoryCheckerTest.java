@@ -31,7 +31,9 @@ class HistoryCheckerTest {
     return new Said("done", 0, List.of("1 of 2 by " + incarnation, "2 of 2 by " + incarnation));
   }
 
-  /** Each attempt begins with the first step. */
+  /**
+   * Appends events of one attempt to the witness log. Each call counts steps from the beginning.
+   */
   private HistoryCheckerTest wrote(int incarnation, Word... words) {
     int step = 0;
     for (Word word : words) {
@@ -85,7 +87,7 @@ class HistoryCheckerTest {
     Verdict verdict = HistoryChecker.of(facts(WANTED, Map.of(ID, said(2))));
     assertThat(verdict.broken()).isEmpty();
     assertThat(verdict.recoveries()).isEmpty();
-    assertThat(verdict.moved()).as("it came back to the same host").isZero();
+    assertThat(verdict.moved()).as("the task resumed on the same host").isZero();
   }
 
   @Test
@@ -201,7 +203,7 @@ class HistoryCheckerTest {
     wrote(2, Word.START, Word.STEP, Word.STEP, Word.FAILED);
     assertThat(judged(failing, failed)).isEmpty();
     assertThat(judged(failing, new Said("failed", 1, List.of())))
-        .as("the end of another")
+        .as("unexpected exit code")
         .containsExactly(Promise.WRONG_END);
     assertThat(judged(failing, said(2))).contains(Promise.NOT_DONE);
     assertThat(HistoryChecker.of(facts(failing, Map.of(ID, failed))).recoveries())
@@ -231,7 +233,7 @@ class HistoryCheckerTest {
     Map<String, Said> failed = Map.of(ID, cancelled, "beta.7", new Said("failed", 3, List.of()));
     assertThat(HistoryChecker.of(facts(waiting, failed)).broken()).isEmpty();
     assertThat(HistoryChecker.of(facts(waiting, Map.of(ID, cancelled, "beta.7", DONE))).broken())
-        .as("cancelled without need")
+        .as("cancelled although the dependency succeeded")
         .extracting(HistoryChecker.Broken::promise)
         .containsExactly(Promise.WRONG_END);
     wrote(1, Word.START);
@@ -267,7 +269,7 @@ class HistoryCheckerTest {
         .as("never acknowledged")
         .isEmpty();
     lines.replaceAll(line -> new Line(line.seconds(), line.word(), ID, 1, "alpha", line.step()));
-    assertThat(judged(wanted, cancelled)).as("its home has no lease of itself").isEmpty();
+    assertThat(judged(wanted, cancelled)).as("a task on its home has no lease").isEmpty();
   }
 
   @Test
@@ -277,7 +279,7 @@ class HistoryCheckerTest {
     assertThat(judged(new Wanted(ID, Kind.RESTART, 2, 1.5, 1, null), cancelled))
         .containsExactly(Promise.CANCEL);
     assertThat(judged(new Wanted(ID, Kind.RESTART, 2, 2.5, 1, null), cancelled))
-        .as("it may have been on its way")
+        .as("the start order may have been in flight")
         .isEmpty();
   }
 }

@@ -26,7 +26,10 @@ class CleanUpTest {
     assertThat(removed).hasSize(3);
   }
 
-  /** Its nodes are gone, so one benchmark fails, and the next would start its own. */
+  /**
+   * An interrupt removes the nodes, so the current benchmark fails. The next benchmark must not
+   * start new nodes.
+   */
   @Test
   void anInterruptedRunSetsUpNothingMore() {
     run.interrupt();

@@ -25,12 +25,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * {@code moskey add} by the real ssh, to the real sshd. Each machine is a network namespace, on a
- * switch of its own, with a firewall that lets in ssh and the one port that the docs name. They end
- * with the processes that hold them. Ann has an account on each, and fish for a shell.
+ * Tests {@code moskey add} with a real ssh and sshd. Each machine is a network namespace on a
+ * private bridge, with a firewall that admits only ssh and the one documented port. A namespace
+ * disappears with the process that holds it. The user ann has an account on each remote machine,
+ * with fish as the login shell.
  */
 @ResourceLock(Installation.USERS)
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // Starts first because this is one of the slowest classes.
 class AddIT {
   private static final int UID = 61_355;
   private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -47,8 +48,7 @@ class AddIT {
                 .allMatch(name -> mosey.run("sh", "-c", "command -v " + name).status() == 0);
     assumeTrue(
         possible || System.getenv("MOSEY_NO_SKIP") != null, "needs root, sshd, nft and fish");
-    // These are the documented ports that are to be enough, and each machine has the usual
-    // settings.
+    // Use the default settings on every machine, to prove that the documented ports are sufficient.
     mosey.environment().keySet().removeIf(name -> name.startsWith("MOSD_"));
     hold("switch");
     on("switch", "ip link add lab type bridge").ok();
@@ -75,7 +75,7 @@ class AddIT {
     return mosey.folder().resolve(name).toString();
   }
 
-  /** Others than root go through it. */
+  /** Creates a directory that non-root users can traverse. */
   private void folder(String name) {
     mosey.run("mkdir", "-p", path(name)).ok();
     mosey.run("chmod", "755", path(name)).ok();
@@ -134,7 +134,7 @@ class AddIT {
     on(name, "nft", "-f", rules.toString()).ok();
   }
 
-  /** Another machine, where Ann may log in with her key. */
+  /** Creates a machine that runs sshd and accepts ann's key. */
   private void served(String name, int number, String ports) throws IOException {
     machine(name, number, ports);
     folder(name);
@@ -200,7 +200,10 @@ class AddIT {
     Files.writeString(path, (Files.exists(path) ? Files.readString(path) : "") + text);
   }
 
-  /** It takes longer than others: three nodes start without caches, and a firewall is found out. */
+  /**
+   * Needs a longer timeout: three nodes start without JVM caches, and detecting a blocked port
+   * takes time.
+   */
   @Test
   @Timeout(value = 6, unit = TimeUnit.MINUTES)
   void machinesBecomeNodesWhereTheFirstOneListenedToItselfOnly() throws IOException {

@@ -18,11 +18,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The archive, unpacked elsewhere: complete, without caches, and quicker once it has some. */
+/**
+ * Checks that the unpacked release archive is complete, runs without JVM caches, and can build
+ * them.
+ */
 class ArchiveIT {
   private static Installation unpacked;
 
-  /** To be read; a test that changes something takes a copy. */
+  /** The unpacked distribution. Tests that modify files must work on a copy. */
   private static Path original;
 
   @BeforeAll
@@ -40,7 +43,10 @@ class ArchiveIT {
     unpacked.close();
   }
 
-  /** Made of links: what is there is replaced or removed, but never written to. */
+  /**
+   * Copies the distribution with hard links, so its files may be replaced or deleted but never
+   * modified in place.
+   */
   private static Path copy(Installation mosey) {
     mosey.run("cp", "-al", original.toString(), mosey.folder().toString()).ok();
     return mosey.folder().resolve("mosey");
@@ -66,7 +72,7 @@ class ArchiveIT {
       Files.createDirectories(cache);
       Files.writeString(cache.resolve("tools.aot"), "of another JDK");
       assertThat(mosey.run(home.resolve("bin/mosq") + "", "--version").status()).isZero();
-      // Whoever has some gets new ones: those that the build made stand for the first time.
+      // Existing caches must be replaced. The caches from the build stand in for an earlier run.
       try (Stream<Path> built = Files.list(mosey.programs().resolveSibling("lib/cache"))) {
         for (Path file : built.toList()) {
           Files.copy(file, cache.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
@@ -74,7 +80,7 @@ class ArchiveIT {
       }
       Path last = cache.resolve(caches[caches.length - 1] + ".aot");
       FileTime before = Files.getLastModifiedTime(last);
-      // It starts two nodes without caches, which takes long where others keep the machine busy.
+      // make-caches starts two nodes without caches, which is slow on a busy machine.
       Duration patience = Duration.ofSeconds(150);
       Stream<String> make = Stream.of(home.resolve("libexec/make-caches").toString());
       Said made =
@@ -86,7 +92,7 @@ class ArchiveIT {
       try (Stream<Path> files = Files.list(cache)) {
         assertThat(files).hasSize(3);
       }
-      // Whoever moves it takes its caches along: nothing may look for the place where it was.
+      // The caches move with the installation, so nothing may refer to the old path.
       Path moved = Files.move(home, home.resolveSibling("elsewhere"));
       mosey.run(moved.resolve("bin/mosixd") + "", "start").ok();
       String jar = moved.resolve("share/examples/mosey-examples.jar").toString();
@@ -102,7 +108,8 @@ class ArchiveIT {
   @Test
   void everyProgramHasAManualPageAndCompletions() throws IOException {
     List<String> programs = names(original.resolve("bin"));
-    programs.removeAll(List.of("launch", "mosey-front")); // what the others are links to
+    // the targets of the other programs' links
+    programs.removeAll(List.of("launch", "mosey-front"));
     assertThat(programs).contains("mosq", "mosmigrate", "mosd");
     assertThat(names(original.resolve("share/man/man1")))
         .containsExactlyElementsOf(programs.stream().map(name -> name + ".1").toList());
@@ -128,7 +135,7 @@ class ArchiveIT {
   void theSettingsOfANodeAreThereToBeReadWithTheirDefaults() throws IOException {
     Path reference = original.resolve("conf/reference.conf");
     assertThat(ConfigFactory.parseFile(reference.toFile()).getConfig("mosd").root().keySet())
-        .as("of each file that it includes too")
+        .as("settings, including those from included files")
         .contains("slots", "stream", "store");
     assertThat(unpacked.run("mosconf", "--set", "slots").err())
         .contains(

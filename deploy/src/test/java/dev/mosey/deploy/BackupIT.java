@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A backup of a running node, and the way back when its disk is lost. */
+/** Tests backing up a running node and restoring it after the loss of its disk. */
 class BackupIT {
   private static long number(String id) {
     return Long.parseLong(id.substring(id.lastIndexOf('.') + 1));
@@ -23,7 +23,8 @@ class BackupIT {
       mosey.run("mosixd", "start").ok();
       String done = mosey.run("mosq", "submit", "--", "echo", "kept").ok().line();
       mosey.run("mosq", "wait", done).ok();
-      // What comes from a backup may still run where it was sent after that: for its lease.
+      // A restored job waits for one lease, because it may have been started somewhere after the
+      // backup.
       String held =
           mosey
               .run(
@@ -52,7 +53,7 @@ class BackupIT {
       mosey.run("mosq", "wait", held).ok();
       assertThat(mosey.run("mosq", "logs", held).ok().out()).isEqualTo("later\n");
       String next = mosey.run("mosq", "submit", "--", "true").ok().line();
-      assertThat(number(next)).as("no id comes again").isGreaterThan(number(lost) + 1000);
+      assertThat(number(next)).as("job ids are not reused").isGreaterThan(number(lost) + 1000);
       assertThat(mosey.run("mosq", "show", lost).err()).contains("no such job: " + lost);
       restored.destroy();
       assertThat(restored.waitFor(60, TimeUnit.SECONDS)).isTrue();
@@ -60,7 +61,7 @@ class BackupIT {
     }
   }
 
-  /** A node that is a cluster by itself, once it is up. */
+  /** Starts a single-node cluster and waits until the node is up. */
   private static Process daemon(Installation mosey, String name, String... more)
       throws IOException {
     ProcessBuilder command = new ProcessBuilder(mosey.programs().resolve("mosd").toString());
@@ -73,14 +74,17 @@ class BackupIT {
     return daemon;
   }
 
-  /** The disk in another machine: there is also what came after the backup, and what waited. */
+  /**
+   * Adopts the recovered disk on another node, and checks that the job submitted after the backup
+   * and the held job are both present.
+   */
   private static void anotherNodeAdoptsIt(
       Installation mosey, String node, Path disk, String ended, String held) throws IOException {
     daemon(mosey, "other");
     assertThat(mosey.run("mosctl", "adopt", disk.toString(), "other").ok().out())
         .isEqualTo("other adopted the job records of " + node + "\n");
     mosey.await(
-        ended + " to be there", () -> mosey.run("mosq", "show", ended).status(), s -> s == 0);
+        ended + " to be visible", () -> mosey.run("mosq", "show", ended).status(), s -> s == 0);
     assertThat(mosey.state(ended)).isEqualTo("done");
     mosey.run("mosq", "release", held).ok();
     mosey.run("mosq", "wait", held).ok();

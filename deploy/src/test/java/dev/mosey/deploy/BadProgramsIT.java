@@ -19,9 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Programs, files and addresses that are wrong: each says so in words, and nothing else changes.
- */
+/** Checks that invalid programs, files and ports produce a clear error and have no other effect. */
 class BadProgramsIT {
   private static Installation mosey;
   private static Path jar;
@@ -50,7 +48,7 @@ class BadProgramsIT {
 
   /** Fails in its third step. */
   public static final class Third implements Program<Third.At> {
-    /** How far. */
+    /** The number of completed steps. */
     public record At(int steps) {}
 
     @Override
@@ -73,9 +71,12 @@ class BadProgramsIT {
     }
   }
 
-  /** Has a state that can't be written; runs until its folder has a file named "stop". */
+  /**
+   * Has a state that cannot be serialized. Runs until the file "stop" exists in the working
+   * directory.
+   */
   public static final class Secret implements Program<Secret.Held> {
-    /** A thread is no data. */
+    /** Holds a thread, which cannot be serialized. */
     public record Held(Thread thread) {}
 
     @Override
@@ -96,7 +97,7 @@ class BadProgramsIT {
     }
   }
 
-  /** Is no program. */
+  /** Does not implement {@link Program}. */
   public static final class Neither {}
 
   private static Said submit(String type) {
@@ -148,7 +149,7 @@ class BadProgramsIT {
                 Secret.class.getName())
             .ok()
             .line();
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     Said said = mosey.run("migrate", id, "out");
     assertThat(said.status()).isEqualTo(1);
     assertThat(said.err()).startsWith("migrate: ").doesNotContain("Exception");

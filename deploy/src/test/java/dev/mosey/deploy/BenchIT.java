@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The benchmarks work; what they say on a machine that tests is of no interest. */
+/**
+ * Checks that the benchmarks run. The measured values are meaningless on a test machine and are
+ * ignored.
+ */
 class BenchIT {
   @Test
   @Tag("long")
@@ -67,20 +70,20 @@ class BenchIT {
           new ProcessBuilder(bench.toString(), "idle")
               .redirectOutput(mosey.folder().resolve("out").toFile())
               .redirectError(mosey.folder().resolve("err").toFile());
-      // Its nodes live in its temporary folder.
+      // The benchmark keeps its nodes' files in the temporary directory.
       builder.environment().put("TMPDIR", mosey.folder().toString());
       Process process = builder.start();
       ProcessHandle alpha =
           mosey.await("a node", () -> alphaBelow(mosey.folder()), Optional::isPresent).get();
       process.destroy();
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-      // It has ended by now; that somebody asks how is for the machine's init process.
-      mosey.await("its process to be reaped", alpha::isAlive, alive -> !alive);
+      // The daemon has already exited, but the machine's init process still has to reap it.
+      mosey.await("the daemon to be reaped", alpha::isAlive, alive -> !alive);
       assertThat(alphaBelow(mosey.folder())).isEmpty();
     }
   }
 
-  /** The daemon of a bench's first node, while it is up. */
+  /** Returns the daemon of the benchmark's first node, or empty if that node is not running. */
   private static Optional<ProcessHandle> alphaBelow(Path temporary) {
     try (DirectoryStream<Path> all = Files.newDirectoryStream(temporary, "mosey-bench-*")) {
       for (Path bench : all) {

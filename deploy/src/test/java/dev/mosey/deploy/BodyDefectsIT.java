@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Commands that misbehave: each is ended or bounded, and the node goes on as if nothing were. */
+/** Checks that misbehaving commands are killed or limited, and that the node keeps working. */
 class BodyDefectsIT {
   private static final long FLOOD_BYTES = 500_000_000L;
   private static final long KEPT_BYTES = 64L << 20;
@@ -31,7 +31,7 @@ class BodyDefectsIT {
     mosey.close();
   }
 
-  /** Seconds to sleep by which the processes of one test are known. */
+  /** Returns a unique sleep duration in seconds, which identifies the processes of one test. */
   private static String mark() {
     return "3" + System.nanoTime() % 1_000_000_000_000L;
   }
@@ -55,7 +55,7 @@ class BodyDefectsIT {
   void ofAFloodOfOutputTheBoundIsKeptAndTheNodeAnswersMeanwhile() throws IOException {
     String flood = "head -c " + FLOOD_BYTES + " /dev/zero";
     String id = mosey.run("mosq", "submit", "--", "sh", "-c", flood).ok().line();
-    mosey.await("it to run", () -> mosey.state(id), state -> !state.equals("waiting"));
+    mosey.await("the job to run", () -> mosey.state(id), state -> !state.equals("waiting"));
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "echo", "hi").status()).isZero();
     mosey.run("mosq", "wait", id).ok();
     Said kept = mosey.run("sh", "-c", "mosq logs " + id + " | wc -c");
@@ -76,16 +76,17 @@ class BodyDefectsIT {
   @Test
   void aBombOfForksIsEndedAsAWholeWhenItIsCancelled() {
     String mark = mark();
-    // Two for one, six times over; each then stays, out of reach of the signals of its group.
+    // Forks twice per level, six levels deep. Each child then sleeps in its own session, which
+    // group signals do not reach.
     String bomb =
         "f() { [ $1 -gt 5 ] || { f $(($1+1)) & f $(($1+1)) & }; [ $1 = 0 ] || exec setsid sleep "
             + mark
             + "; }; trap '' TERM; f 0; exec sleep "
             + mark;
     String id = mosey.run("mosq", "submit", "--grace", "0s", "--", "sh", "-c", bomb).ok().line();
-    mosey.await("it to spread", () -> alive(mark).size(), count -> count == 127);
+    mosey.await("all processes to be forked", () -> alive(mark).size(), count -> count == 127);
     mosey.run("mosq", "cancel", id).ok();
-    mosey.await("it to end", () -> mosey.state(id), "cancelled"::equals);
+    mosey.await("the job to be cancelled", () -> mosey.state(id), "cancelled"::equals);
     assertThat(alive(mark)).isEmpty();
     assertThat(mosey.run("mosq", "submit", "--wait", "--", "true").status()).isZero();
   }

@@ -20,7 +20,7 @@ import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.logging.LoggingPreferences;
 
-/** Chromium without a screen, asked from a test. */
+/** A headless Chromium controlled by a test. */
 final class Browser implements AutoCloseable {
   private final ChromeDriver driver;
 
@@ -29,9 +29,10 @@ final class Browser implements AutoCloseable {
   }
 
   /**
-   * Opens one, or leaves the test out where none is installed.
+   * Starts a browser, or skips the test if none is installed.
    *
-   * @param home a folder of its own, by which it is also ended if the test is not there to do it
+   * @param home the browser's private directory, which also identifies leftover browser processes
+   *     during cleanup
    */
   static Browser open(Path home) {
     Optional<File> chromium = program("chromium");
@@ -82,7 +83,8 @@ final class Browser implements AutoCloseable {
   }
 
   /**
-   * What the browser complained of since it was asked last: scripts that failed, or were refused.
+   * Returns the uncaught script errors and Content Security Policy violations logged since the last
+   * call.
    */
   List<String> faults() {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
@@ -91,7 +93,7 @@ final class Browser implements AutoCloseable {
         .toList();
   }
 
-  /** A figure of the browser's own; {@code Performance.enable} begins to count it. */
+  /** Returns a browser performance metric. Collection starts with {@code Performance.enable}. */
   double metric(String name) {
     List<?> metrics =
         (List<?>) driver.executeCdpCommand("Performance.getMetrics", Map.of()).get("metrics");
@@ -102,7 +104,6 @@ final class Browser implements AutoCloseable {
         .sum();
   }
 
-  /** What is seen, as a file. */
   void picture(Path file) {
     try {
       Files.write(file, driver.getScreenshotAs(OutputType.BYTES));

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Five nodes under work and under faults. A longer run is a command away: deploy/chaos. */
-@Isolated("it watches the clock")
+/** Runs five nodes under load while injecting faults. Use deploy/chaos for longer runs. */
+@Isolated("sensitive to timing")
 class ChaosIT {
-  /** Those of networks and disks need root, as .ci/run has it. */
+  /** Network and disk faults need root, which .ci/run provides. */
   private static final List<String> FAULTS =
       Stream.of(
               "KILL_DAEMON FREEZE_DAEMON FREEZE_BOTH FREEZE_KEEPER KILL_KEEPER KILL_WARDEN"

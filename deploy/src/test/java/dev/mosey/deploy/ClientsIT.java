@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Programs that know nothing of Mosey and use its tools in place of a shell or a queue. */
+/** Tests unmodified third-party programs that use Mosey's tools as their shell or batch queue. */
 @ResourceLock(Installation.SHARED)
 class ClientsIT {
   private static final Duration LONG = Duration.ofSeconds(150);
@@ -63,7 +63,7 @@ class ClientsIT {
                 + build
                 + " && cmp lua lua-*/src/lua && cmp luac lua-*/src/luac");
     assertThat(said.ok().out()).contains("42");
-    // Else the inner make would have been alone on a node, one line at a time.
+    // A jobserver warning would mean that the recursive make ran serially on one node.
     assertThat(said.err()).doesNotContain("jobserver");
     Set<String> hosts = new TreeSet<>();
     for (JsonNode job : ended()) {
@@ -120,7 +120,7 @@ class ClientsIT {
 
   @Test
   void aGigabyteComesThroughAPipelineUnchanged() {
-    // Each block begins with its number: a block that is lost, repeated or exchanged is seen.
+    // Each block starts with its number, so lost, duplicated or reordered blocks are detected.
     Said said =
         shell(
             "head -c 50000000 /dev/urandom >block; all() { for i in {1..20}; do echo $i; cat block;"
@@ -131,7 +131,7 @@ class ClientsIT {
   @Test
   void whoWritesStandsStillWhileNobodyReads() {
     String many = "dd if=/dev/zero bs=65536 count=1500 status=none";
-    // sleeps because what must not happen meanwhile has no event to wait for
+    // sleeps because there is no event that shows that the writer stays blocked
     String late = "sleep 2; [ ! -e all ] || echo nobody stood still; wc -c; rm all";
     assertThat(shell("mosrun -r beta sh -c '" + many + "; echo >all' | (" + late + ")").ok().line())
         .isEqualTo("98304000");
@@ -141,10 +141,10 @@ class ClientsIT {
 
   @Test
   void whoWritesStandsStillAlsoWhereWhatItWritesGoesThroughTheNodes() {
-    // A program that was detached never has the pipes of its client.
+    // A detached program never inherits its client's pipes.
     String run = "mosrun --detach -r beta sh -c ";
     String many = "seq 4000000; echo >all";
-    // sleeps because what must not happen meanwhile has no event to wait for
+    // sleeps because there is no event that shows that the writer stays blocked
     String late = "sleep 2; [ ! -e all ] || echo nobody stood still; cksum; rm all";
     String sum = shell("seq 4000000 | cksum").ok().line();
     assertThat(shell(run + "'" + many + "' | (" + late + ")").ok().line()).isEqualTo(sum);
@@ -158,7 +158,7 @@ class ClientsIT {
     assertThat(shell("yes | mosrun -r beta head -1; echo ${PIPESTATUS[@]}").out())
         .isEqualTo("y\n141 0\n");
     mosey.await(
-        "yes to have ended",
+        "the 'yes' job to exit",
         () -> mosey.json("mosq", "listall").path("items").toString(),
         items -> !items.contains("\"yes\""));
   }
@@ -281,9 +281,8 @@ class ClientsIT {
   }
 
   /**
-   * What Nextflow does for each task of a pipeline: a script with its own traps and files in a
-   * folder of the task, which is submitted from there; then it looks for the file with the exit
-   * status, and at squeue.
+   * Imitates how Nextflow runs a task: it submits a wrapper script with traps from the task's
+   * directory, then polls squeue and the exit status file.
    */
   @Test
   void nextflowFindsWhatItExpectsOfSlurm() throws IOException {
@@ -386,12 +385,15 @@ class ClientsIT {
           shell: "echo >begun.{wildcards.n}; sleep 600; touch {output}"
       """;
 
-  /** A folder with the rules, and the command line that has them run by the profile. */
+  /**
+   * Creates a directory with the Snakefile. Returns a shell prefix that sets {@code $run} to
+   * Snakemake with Mosey's profile.
+   */
   private static String snakemake(Path folder) throws IOException {
     assumeTrue(shell("command -v snakemake").status() == 0, "there is no snakemake");
     Files.createDirectory(folder);
     Files.writeString(folder.resolve("Snakefile"), RULES);
-    // CI: between two looks at its jobs Snakemake then rests for one second and not for ten.
+    // With CI=true, Snakemake polls its jobs every second instead of every ten.
     return "cd "
         + folder
         + "; export CI=true PYTHONDONTWRITEBYTECODE=1; run='env --default-signal=INT snakemake"

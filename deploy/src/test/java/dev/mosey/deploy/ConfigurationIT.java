@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** What setpe and mosconf write is what nodes started afterwards go by. */
+/** Checks that newly started nodes use the settings written by setpe and mosconf. */
 class ConfigurationIT {
   @Test
   void aNodeOfAnotherInstallationJoinsTheSeedThatSetpeHasSet() throws Exception {

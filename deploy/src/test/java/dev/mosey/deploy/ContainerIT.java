@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * The container file and the compose file. No container engine is needed: the very commands and
- * environments that they name run here in namespaces of Linux, each node with its host name and its
- * volumes, on one private network.
+ * Tests the Containerfile and the compose file without a container engine. Their exact commands and
+ * environments run in Linux namespaces on one private network, each node with its own host name and
+ * volumes.
  */
 class ContainerIT {
   private static final Pattern IN_IMAGE = Pattern.compile("/opt/mosey/([^\\s\"\\],:]+)");
@@ -86,7 +86,10 @@ class ContainerIT {
     }
   }
 
-  /** Does what the engine would: networks, names, volumes, dependencies, health, stop. */
+  /**
+   * Returns a script that emulates the container engine: network, host names, volumes, start order,
+   * health checks and shutdown.
+   */
   private List<String> script(Path folder) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("mount --make-rprivate /; ip link set lo up; mkdir " + folder + "/volume-key");
@@ -129,7 +132,10 @@ class ContainerIT {
     return lines;
   }
 
-  /** What the image and the service set, with this machine's paths for the image's. */
+  /**
+   * Returns the variables of the image and the service as shell assignments, with local paths in
+   * place of the image's.
+   */
   private String environment(String service) {
     Map<String, String> environment = new TreeMap<>();
     for (String instruction : instructions) {
@@ -152,7 +158,7 @@ class ContainerIT {
     return path.replace("/opt/mosey", distribution.toString());
   }
 
-  /** The one word of an instruction in exec form. */
+  /** Returns the only element of an instruction in exec form. */
   private static String word(String execForm) {
     assertThat(execForm).matches("\\[\"[^\"]+\"]");
     return execForm.substring(2, execForm.length() - 2);

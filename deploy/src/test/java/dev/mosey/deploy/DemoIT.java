@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The main job, as the README's first command runs it. */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+/** Runs the demo end to end, as the README's first command does. */
+@Order(1) // Starts first because this is one of the slowest classes.
 class DemoIT {
   private static final Pattern JOB =
       Pattern.compile(
@@ -42,7 +42,8 @@ class DemoIT {
       assertThat(lines).anyMatch(line -> line.contains("killed gamma with SIGKILL"));
       assertThat(lines.getLast()).matches("all (\\d+) results correct");
       int results = Integer.parseInt(lines.getLast().replaceAll("\\D", ""));
-      // ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK: three jobs, and every result is a task's.
+      // Columns: ID NAME TASKS ENDED-ON MOVES RESTARTS CPU TOOK. Expect three jobs and one result
+      // per task.
       Map<String, Matcher> jobs = new TreeMap<>();
       for (String line : lines) {
         Matcher row = JOB.matcher(line);

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the manual names is there. */
+/** Checks that the settings and classes mentioned in the documentation exist. */
 class DocumentedNamesTest {
   private static final Path ROOT = Path.of("..");
   private static final List<String> MODULES =

@@ -27,14 +27,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The built distribution in a place of its own: key, data and logs in a temporary folder, so that a
- * test neither sees nor touches the nodes of whoever runs it. Everything that was started is killed
- * by {@link #close()}.
+ * Runs the built distribution with its key, data and logs in a temporary directory, which isolates
+ * a test from the developer's own nodes. {@link #close()} kills every process that the test
+ * started.
  */
 final class Installation implements AutoCloseable {
   /**
-   * A script that counts to $1 in steps of a hundredth of a second, and beyond 100 only once the
-   * file $2 is there; asked by SIGTERM it saves and exits with 85.
+   * A script that counts to $1, one step every 10 ms, and waits at 100 until the file $2 exists. On
+   * SIGTERM it writes a checkpoint and exits with 85.
    */
   static final String COUNTING =
       """
@@ -50,22 +50,22 @@ final class Installation implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final long PAUSE_MILLIS = 20;
 
-  /** Who asks too often takes the processor from what is awaited. */
+  /** Polling backs off to this interval so that it does not starve the processes under test. */
   private static final long PAUSE_MILLIS_MOST = 250;
 
   /**
-   * What a test class locks that uses {@link #shared()}: one after the other, since the last job is
-   * each one's own, and so are the slots.
+   * The resource lock for test classes that use {@link #shared()}. They run one at a time, because
+   * each relies on the job alias "last" and on having all slots.
    */
   static final String SHARED = "the shared cluster";
 
   /**
-   * What a test class locks that adds users, or mounts something over their list: Linux takes that
-   * mount away when the list is written anew.
+   * The resource lock for test classes that add users or mount over /etc/passwd. Linux removes such
+   * a mount when the file is replaced.
    */
   static final String USERS = "the users of this machine";
 
-  /** Below those that Linux gives to who names none. */
+  /** Below Linux's ephemeral port range. */
   private static final int PORTS_FROM = 20_000;
 
   private static final int PORTS_EACH = 100;
@@ -75,7 +75,7 @@ final class Installation implements AutoCloseable {
 
   private final Path root = Path.of(System.getProperty("mosey.root"));
 
-  /** Where nodes have their files. */
+  /** The directory that holds the nodes' files. */
   private final Path place;
 
   private final Path home;
@@ -95,14 +95,15 @@ final class Installation implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    // The node of the machine itself, if there is one, is nobody's here.
+    // Ignore the machine's system-wide node, if there is one.
     environment.put("MOSEY_LOGIN", home.resolve("login").toString());
     environment.put("PATH", programs() + ":" + System.getenv("PATH"));
-    // Who has killed a node waits for so long until the others go on without it.
+    // Shortens the wait until the cluster removes a killed node.
     environment.put("MOSD_CLUSTER_STABLE_AFTER", "3s");
-    // A second of processor time for each node, of which no test here wants to know the outcome.
+    // Calibration costs one CPU second per node, and no test here needs the result.
     environment.put("MOSD_LOAD_CALIBRATION_DELAY", "1h");
-    // Else the ports of a node that is away could go to one of another installation.
+    // Use a private port range, so that another installation cannot take the ports of a stopped
+    // node.
     int ports = PORTS_FROM + PORTS_EACH * INSTALLED.getAndIncrement();
     environment.put("MOSD_PORT", Integer.toString(ports));
     environment.put("MOSD_HTTP_PORT", Integer.toString(ports + PORTS_EACH / 2));
@@ -110,21 +111,24 @@ final class Installation implements AutoCloseable {
     environment.put("NO_COLOR", "1");
   }
 
-  /** A folder of its own for who uses the nodes of another. */
+  /**
+   * Creates an installation that has its own working directory but uses the nodes of {@code other}.
+   */
   private Installation(Installation other) {
     try {
       place = other.place;
       home = Files.createTempDirectory(place, "user-");
       environment.putAll(other.environment);
-      environment.put("TEST_FOLDER", home.toString()); // by which close() knows what it started
+      environment.put("TEST_FOLDER", home.toString()); // lets close() find the test's processes
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /**
-   * Three nodes for test classes that end none and change none. Who asks first starts them, and
-   * they end with this JVM; {@link #close()} ends only what its caller has submitted and started.
+   * Returns a handle to a three-node cluster for test classes that neither stop nor reconfigure
+   * nodes. The first call starts the nodes, which run until this JVM exits. {@link #close()}
+   * terminates only the caller's jobs and processes.
    */
   static synchronized Installation shared() {
     if (shared == null) {
@@ -132,7 +136,7 @@ final class Installation implements AutoCloseable {
       Runtime.getRuntime().addShutdownHook(new Thread(started::close));
       started.run("mosixd", "start", "--local", "3").ok();
       started.await(
-          "three nodes that take guests",
+          "three nodes to accept guests",
           () -> started.json("mosctl", "status").path("items").toString(),
           nodes -> nodes.split("\"mode\":\"open\"").length == 4);
       shared = started;
@@ -140,38 +144,41 @@ final class Installation implements AutoCloseable {
     return new Installation(shared);
   }
 
-  /** Skips what only root can do, where tests may be skipped. */
+  /** Skips the test when not running as root, unless MOSEY_NO_SKIP is set. */
   static void assumeRoot() {
     boolean isRoot = System.getProperty("user.name").equals("root");
     assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "needs root");
   }
 
-  /** What a command printed and how it ended. */
+  /** The exit status and output of a command. */
   record Said(int status, String out, String err) {
     Said ok() {
       assertThat(status).as("exit status; stderr: %s stdout: %s", err, out).isZero();
       return this;
     }
 
-    /** Standard output without its last line end. */
+    /** Returns stdout without leading and trailing whitespace. */
     String line() {
       return out.strip();
     }
   }
 
-  /** A script for the tasks of an array: each keeps its slot until so many hosts have run one. */
+  /**
+   * Returns a script for array tasks that holds its slot until {@code hosts} different hosts have
+   * run a task.
+   */
   static String untilHostsHaveOne(int hosts) {
     return "met=met-${MOSEY_ID%.*}; touch $met-$MOSEY_HOST; until set -- $met-*; [ $# -ge "
         + hosts
         + " ]; do sleep 0.1; done";
   }
 
-  /** What {@link #COUNTING} says of a count. */
+  /** Returns the output of {@link #COUNTING} for the given count. */
   static String numbers(int count) {
     return IntStream.rangeClosed(1, count).mapToObj(i -> i + "\n").collect(Collectors.joining());
   }
 
-  /** A folder for a test's own files. */
+  /** Returns the directory for the test's own files. */
   Path folder() {
     return home;
   }
@@ -188,12 +195,12 @@ final class Installation implements AutoCloseable {
     return environment;
   }
 
-  /** Runs a command line as a user types it, with nothing on standard input. */
+  /** Runs a command as a user would, with empty stdin. */
   Said run(String... command) {
     return run(PATIENCE, command);
   }
 
-  /** The same with another patience. */
+  /** Runs a command with empty stdin and the given timeout. */
   Said run(Duration patience, String... command) {
     List<String> words = new ArrayList<>(List.of(command));
     if (Files.exists(programs().resolve(command[0]))) {
@@ -214,9 +221,9 @@ final class Installation implements AutoCloseable {
         process.destroyForcibly();
         throw new AssertionError(
             String.join(" ", command)
-                + " did not end within "
+                + " did not exit within "
                 + patience
-                + "; it said: "
+                + "; output: "
                 + Files.readString(out)
                 + Files.readString(err));
       }
@@ -242,7 +249,7 @@ final class Installation implements AutoCloseable {
     }
   }
 
-  /** Asks again and again until the condition holds; fails with what was seen last. */
+  /** Polls until the condition holds. On timeout, fails with the last value and the node logs. */
   <T> T await(String what, Supplier<T> question, java.util.function.Predicate<T> condition) {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     long pause = PAUSE_MILLIS;
@@ -253,7 +260,7 @@ final class Installation implements AutoCloseable {
       }
       if (System.nanoTime() > deadline) {
         throw new AssertionError(
-            "waited " + PATIENCE + " for " + what + "; seen last: " + answer + "\n" + logs());
+            "waited " + PATIENCE + " for " + what + "; last value: " + answer + "\n" + logs());
       }
       pause(pause);
       pause = Math.min(PAUSE_MILLIS_MOST, pause + pause / 2);
@@ -262,7 +269,7 @@ final class Installation implements AutoCloseable {
 
   private static void pause(long millis) {
     try {
-      // sleeps because to ask without a rest would take the processor from what is waited for
+      // sleeps because busy polling would starve the processes under test
       Thread.sleep(millis);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -274,13 +281,13 @@ final class Installation implements AutoCloseable {
     return json("mosq", "show", id).path("state").asText();
   }
 
-  /** The daemon's process of a node of this installation. */
+  /** Returns the daemon process of a node in this installation. */
   ProcessHandle daemon(String node) {
     return ProcessHandle.of(note(node).path("pid").asLong())
         .orElseThrow(() -> new AssertionError(node + " has no run file with a living process"));
   }
 
-  /** Where a node of this installation is asked. */
+  /** Returns the HTTP API URL of a node in this installation. */
   String url(String node) {
     return note(node).path("url").asText();
   }
@@ -294,7 +301,7 @@ final class Installation implements AutoCloseable {
     }
   }
 
-  /** Ends a node's daemon with SIGKILL and waits until it is gone. */
+  /** Kills a node's daemon with SIGKILL and waits for it to exit. */
   void kill9(String node) {
     ProcessHandle daemon = daemon(node);
     daemon.destroyForcibly();
@@ -305,7 +312,10 @@ final class Installation implements AutoCloseable {
     return filesBelow(place).filter(file -> file.endsWith(name)).findFirst();
   }
 
-  /** Unlike {@link Files#walk} it does not mind what running nodes rename or remove meanwhile. */
+  /**
+   * Lists files recursively. Unlike {@link Files#walk}, tolerates concurrent renames and deletions
+   * by running nodes.
+   */
   static Stream<Path> filesBelow(Path path) {
     if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
       return Stream.of(path).filter(Files::isRegularFile);
@@ -319,14 +329,14 @@ final class Installation implements AutoCloseable {
     }
   }
 
-  /** The ends of the nodes' logs, for a failure's message. */
+  /** Returns the last lines of each node log, for failure messages. */
   String logs() {
     StringBuilder text = new StringBuilder();
     try (Stream<Path> files = filesBelow(place)) {
       for (Path log :
           files
               .filter(f -> f.toString().endsWith(".log") && f.toFile().isFile())
-              // Databases, a browser's too, number theirs, and no text is in them.
+              // Numbered logs are binary files of a database, including the browser's.
               .filter(f -> !f.getFileName().toString().matches("\\d+\\.log"))
               .filter(f -> !f.endsWith("chrome_debug.log"))
               .sorted()
@@ -349,13 +359,16 @@ final class Installation implements AutoCloseable {
     return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
   }
 
-  /** Kills at once: to end in order takes seconds, and what comes of it nobody looks at here. */
+  /**
+   * Kills all processes immediately, because a graceful shutdown takes seconds and no test checks
+   * its result here.
+   */
   @Override
   public void close() {
     if (!place.equals(home)) {
       run("mosq", "cancel", "all");
     }
-    // Again until there is none: who sees another die may just have started its successor.
+    // Repeat until none remain, because a supervisor may just have restarted a killed process.
     long until = System.nanoTime() + PATIENCE.toNanos();
     for (List<ProcessHandle> left = started(); !left.isEmpty(); left = started()) {
       left.forEach(ProcessHandle::destroyForcibly);
@@ -370,7 +383,10 @@ final class Installation implements AutoCloseable {
     }
   }
 
-  /** Whatever has this place in its environment: nodes, what they run, and tools. */
+  /**
+   * Returns the processes whose environment mentions this installation's directory: nodes, tasks
+   * and tools.
+   */
   private List<ProcessHandle> started() {
     return ProcessHandle.allProcesses().filter(this::isOurs).toList();
   }

@@ -16,8 +16,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** Every command with {@code MOSEY_FORMAT=json}: one value, as its published schema has it. */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+/**
+ * Checks that with {@code MOSEY_FORMAT=json} every command prints one value that matches its
+ * published schema.
+ */
+@Order(1) // Starts first because this is one of the slowest classes.
 class JsonIT {
   private static Installation mosey;
   private static Schemas schemas;
@@ -38,23 +41,29 @@ class JsonIT {
     mosey.close();
   }
 
-  /** Types a command and holds what it prints to one of its schemas. */
+  /** Runs a command that must succeed, and validates the output against the command's schemas. */
   private JsonNode types(String line, String... more) {
     return types(true, line, more);
   }
 
-  /** The same of what does not end well: an error, or what is known all the same. */
+  /**
+   * Runs a command that must fail. The output may match the error schema or one of the command's
+   * schemas.
+   */
   private void fails(String line) {
     types(false, line);
   }
 
-  /** What runs a program adds nothing to its output, and ends as it did. */
+  /**
+   * Checks that a command that runs a program passes the program's output and exit status through
+   * unchanged.
+   */
   private void passes(String line, int status, String out) throws IOException {
     List<String> words = Arrays.asList(line.split(" "));
     Said said = mosey.run(words.toArray(String[]::new));
     assertThat(files(words)).as(line).isEmpty();
     if (said.status() != status || !said.out().equals(out)) {
-      faults.add(line + " ended with " + said.status() + " and printed " + said.out());
+      faults.add(line + " exited with " + said.status() + " and printed " + said.out());
     }
   }
 
@@ -69,7 +78,7 @@ class JsonIT {
         files.add("error.json");
       }
       if (well != (said.status() == 0)) {
-        faults.add(line + " ended with " + said.status());
+        faults.add(line + " exited with " + said.status());
       }
       boolean fits = false;
       List<String> wrong = new ArrayList<>();
@@ -104,7 +113,7 @@ class JsonIT {
     fails("mosq wait alpha.2");
     fails("mosq wait alpha.2.1 alpha.2");
     types("mosq submit --move restart --on alpha,beta -- sleep 600");
-    mosey.await("it to run", () -> mosey.state("alpha.3"), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state("alpha.3"), "running"::equals);
     types("mosq submit --dry-run -- true");
     for (String each : "list listall locallist locallistall history share why".split(" ")) {
       types("mosq " + each);
@@ -204,7 +213,7 @@ class JsonIT {
     types(
         "moskey join --no-start --key-dir " + mosey.folder().resolve("joined"),
         invitation.path("invitation").asText());
-    // Nobody is reached: whatever machine has this name is not the test's.
+    // Stub out ssh, so that the test never contacts a real machine with this name.
     mosey
         .run("sh", "-c", "mkdir off; printf '#!/bin/sh\\nexit 255' >off/ssh; chmod +x off/ssh")
         .ok();

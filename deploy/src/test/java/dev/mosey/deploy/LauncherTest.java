@@ -15,7 +15,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where a launcher looks for a JDK. The folders of the whole machine are folders of the test. */
+/**
+ * Tests how the launcher finds a JDK. System directories are redirected to a temporary directory.
+ */
 class LauncherTest {
   private static final Path LAUNCHER =
       Path.of(System.getProperty("mosey.root"), "deploy/src/dist/bin/launch");
@@ -32,7 +34,7 @@ class LauncherTest {
     }
     program = executable("mosey/bin/mosq", text);
     executable("path/readlink", "#!/bin/sh\nexec /bin/readlink \"$@\"\n");
-    // An older one comes first, as on most machines.
+    // An older JDK is first on the PATH, as on most machines.
     jdk("usr/lib/jvm/java-21", "21.0.5");
     Path old = machine.resolve("usr/lib/jvm/java-21/bin/java");
     Files.createSymbolicLink(machine.resolve("path/java"), old);
@@ -45,14 +47,14 @@ class LauncherTest {
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /** A JDK that says where it is, and does nothing else. */
+  /** Creates a fake JDK whose java command only prints its own path. */
   private void jdk(String folder, String version) throws IOException {
     executable(folder + "/bin/java", "#!/bin/sh\necho \"$0\"\n");
     String release = "IMPLEMENTOR=\"Someone\"\nJAVA_VERSION=\"" + version + "\"\n";
     Files.writeString(machine.resolve(folder).resolve("release"), release);
   }
 
-  /** What the launcher prints and how it ends. */
+  /** Runs the launcher and returns its output followed by the exit status. */
   private String started(Map<String, String> more) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(program.toString(), "list");
     builder.environment().clear();
@@ -87,7 +89,7 @@ class LauncherTest {
     assertThat(started(Map.of())).isEqualTo(machine.resolve(folder) + "/bin/java\n0");
   }
 
-  /** It reads the names of files by its locale, and would print what it picked up into results. */
+  /** The JVM decodes file names by locale, and would add "Picked up ..." lines to the output. */
   @Test
   void whatIsMeantForOtherProgramsIsNoSettingOfItsJvm() throws Exception {
     jdk("opt/jdk-25", "25.0.1");

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A live job resumes over the files that it had, or not at all. */
+/** Checks that a live job resumes only if its files are the same as at the checkpoint. */
 class LiveFilesIT {
   private final LiveProcess job = new LiveProcess();
 
@@ -165,7 +165,10 @@ class LiveFilesIT {
     assertThat(job.migrate("beta").finish()).isEmpty();
   }
 
-  /** Starts a job that does the second step after its checkpoint, and then loses its machine. */
+  /**
+   * Starts a Python job, checkpoints it between the two code fragments, and then powers off its
+   * machine.
+   */
   private void loseAfter(String first, String second, String result) throws IOException {
     job.start(
         """

@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Programs that know nothing of Mosey move while they run, and do what they do unmoved. */
-@Order(1) // It mostly waits, so it should overlap with other classes.
+/** Checks that unmodified programs migrate live and behave as they do without migration. */
+@Order(1) // This class mostly waits, so it should overlap with other classes.
 @ResourceLock(TestMachines.SHARED)
 class LiveIT {
   private static final List<String> WAY = List.of("beta", "gamma", "alpha");
 
-  /** Each takes some seconds and says what it has found. */
+  /** Scripts by description. Each runs for a few seconds and prints its result. */
   private static final Map<String, String> PROGRAMS = new LinkedHashMap<>();
 
   static {
@@ -51,7 +51,7 @@ class LiveIT {
         print(sum(p.map(f, range(90), 1)))'
         """);
     PROGRAMS.put(
-        "much memory that changes here and there",
+        "large memory with scattered writes",
         """
         exec python3 -c '
         import hashlib, mmap, os, random, time
@@ -67,7 +67,7 @@ class LiveIT {
         print([hashlib.sha256(n).hexdigest() for n in m])'
         """);
     PROGRAMS.put(
-        "memory that has a descriptor",
+        "memfd mapping",
         """
         exec python3 -c '
         import hashlib, mmap, os, random, time
@@ -146,7 +146,8 @@ class LiveIT {
       String id;
       int tries = 0;
       StringBuilder errors = new StringBuilder();
-      do { // One that has ended before it could be moved shows nothing.
+      // Retry if the job finished before it could be migrated, because such a run proves nothing.
+      do {
         Path folder = ownFolder();
         id = submitIn(folder, "live", each.getValue());
         errors.append(moveOver(id, WAY));
@@ -174,7 +175,8 @@ class LiveIT {
     Path go = mosey.folder().resolve("go");
     String program =
         "while read -r a; do echo $a; done; until [ -e $0 ]; do sleep 0.1; done; read b";
-    // What comes last is written when it has moved: until then its input is open.
+    // Keep stdin open until after the migrations, so that the last output is written on the new
+    // host.
     String feed = "(cat " + in + "; until [ -e " + go + " ]; do sleep 0.1; done)";
     mosey
         .run(
@@ -192,13 +194,13 @@ class LiveIT {
         .ok();
     String id =
         mosey.await(
-            "it to run",
+            "the job to run",
             () -> mosey.json("mosps").path("items").path(0).path("id").asText(),
             found -> !found.isEmpty());
-    mosey.await("its first line", () -> out.toFile().length(), length -> length > 0);
+    mosey.await("the first line of output", () -> out.toFile().length(), length -> length > 0);
     moveOver(id, WAY);
     Files.createFile(go);
-    mosey.await("its end", () -> read(out), text -> text.endsWith("\n7\n"));
+    mosey.await("the job to finish", () -> read(out), text -> text.endsWith("\n7\n"));
     assertThat(read(out)).isEqualTo(numbers + "7\n");
     assertThat(moves(id)).isGreaterThanOrEqualTo(2);
   }
@@ -232,7 +234,7 @@ class LiveIT {
   void whatMosrunCheckpointsEndsWhenNobodyReadsIt() {
     String line = "mosrun -A 10 -J unread sh -c 'while echo more; do sleep 0.1; done' | head -n 1";
     assertThat(mosey.run("sh", "-c", line).ok().line()).isEqualTo("more");
-    mosey.await("its end", () -> mosey.state("unread"), "cancelled"::equals);
+    mosey.await("the job to finish", () -> mosey.state("unread"), "cancelled"::equals);
   }
 
   private static String read(Path file) {
@@ -325,13 +327,13 @@ class LiveIT {
             "python3",
             "-c",
             program);
-    mosey.await("its first step", () -> Files.exists(folder.resolve("at-1")), is -> is);
+    mosey.await("the counter's first step", () -> Files.exists(folder.resolve("at-1")), is -> is);
     if (!host(id).equals(host)) {
       mosey.run("migrate", id, host).ok();
     }
     mosey.run("migrate", id, "checkpoint").ok();
     Files.createFile(folder.resolve("step"));
-    mosey.await("its second step", () -> Files.exists(folder.resolve("at-2")), is -> is);
+    mosey.await("the counter's second step", () -> Files.exists(folder.resolve("at-2")), is -> is);
     return id;
   }
 
@@ -467,7 +469,8 @@ class LiveIT {
   }
 
   /**
-   * What overtook that word would be taken for a part of the image, and come again after a loss.
+   * Output that overtook the checkpoint notification would count as part of the checkpoint, and be
+   * duplicated after a host loss.
    */
   @Test
   void itWritesNothingAfterACheckpointUntilThatIsKnown() throws IOException {
@@ -484,7 +487,7 @@ class LiveIT {
         .isEqualTo("begun\n0\n1\n2\nTrue True\n2302955073 and others\n");
   }
 
-  /** Its parent can't stop until such a child has called exec. */
+  /** A parent cannot be stopped until its vfork child has called exec. */
   @Test
   void itMovesWhileItStartsAnotherProgram() throws IOException {
     endsWellAfterAMove("slow-child.c");
@@ -495,13 +498,16 @@ class LiveIT {
     endsWellAfterAMove("small-stack.c");
   }
 
-  /** It is moved when it has made a file "ready", and then finds a file "go". */
+  /**
+   * Compiles and runs a C program, migrates it once it has created the file "ready", and then
+   * creates the file "go".
+   */
   private static void endsWellAfterAMove(String source) throws IOException {
     Path folder = ownFolder();
-    // Bound at its start: to look for a function later takes more than a small stack.
+    // Bind symbols at startup, because lazy binding would overflow a small stack.
     String program = "gcc -Wl,-z,now -o program %s && exec ./program".formatted(copy(source));
     String id = submitIn(folder, "live", program);
-    mosey.await("it to be ready", () -> Files.exists(folder.resolve("ready")), is -> is);
+    mosey.await("the program to be ready", () -> Files.exists(folder.resolve("ready")), is -> is);
     Installation.Said moved = mosey.run("migrate", id, "out");
     Files.createFile(folder.resolve("go"));
     moved.ok();
@@ -518,7 +524,7 @@ class LiveIT {
     List<String> hosts = new ArrayList<>(List.of(host(id)));
     for (String verb : List.of("expel", "drain")) {
       mosey.run("mosctl", verb, hosts.getLast()).ok();
-      mosey.await("it to run elsewhere", () -> mosey.state(id), "running"::equals);
+      mosey.await("the job to run on another host", () -> mosey.state(id), "running"::equals);
       hosts.add(host(id));
       assertThat(hosts.getLast()).as(verb).isNotEqualTo(hosts.get(hosts.size() - 2));
       mosey.run("mosctl", "undrain", hosts.get(hosts.size() - 2)).ok();
@@ -571,7 +577,10 @@ class LiveIT {
         """
             .formatted(go);
     String id = submit("--on", "alpha,beta", "--lock", "--", "sh", "-c", program);
-    mosey.await("its terminal", () -> mosey.run("mosq", "logs", id).out(), "writing\n"::equals);
+    mosey.await(
+        "the job to open a terminal",
+        () -> mosey.run("mosq", "logs", id).out(),
+        "writing\n"::equals);
     String host = host(id);
     Installation.Said said = mosey.run("migrate", id, host.equals("alpha") ? "beta" : "alpha");
     assertThat(said.status()).isNotZero();

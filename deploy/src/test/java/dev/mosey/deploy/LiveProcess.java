@@ -120,7 +120,7 @@ final class LiveProcess implements AutoCloseable {
     try (InputStream text = getClass().getResourceAsStream(source)) {
       Files.copy(text, folder.resolve(source));
     }
-    // Bound at its start, because lazy binding needs more than a small stack.
+    // Bind symbols at startup, because lazy binding would overflow a small stack.
     on("alpha", "gcc -Wall -Wextra -Werror -pthread -Wl,-z,now -o program " + source).ok();
     return this;
   }
@@ -138,7 +138,7 @@ final class LiveProcess implements AutoCloseable {
     assertThat(output()).contains(text);
   }
 
-  /** Sends orders and returns the answer. */
+  /** Sends commands to {@code mosd-live} and returns its reply. */
   String order(String lines) throws IOException {
     process.getOutputStream().write((lines + "\n").getBytes(StandardCharsets.UTF_8));
     process.getOutputStream().flush();
@@ -174,7 +174,7 @@ final class LiveProcess implements AutoCloseable {
     return this;
   }
 
-  /** Restores the last image on a machine and returns the answer. */
+  /** Restores the last image on a machine and returns the reply of {@code mosd-live}. */
   String restore(String machine) throws IOException {
     return launch(machine, true);
   }

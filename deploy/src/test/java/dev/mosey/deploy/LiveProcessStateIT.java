@@ -32,7 +32,7 @@ class LiveProcessStateIT {
     return Files.readString(job.folder().resolveSibling("output"));
   }
 
-  /** No 2 s pass without a checkpoint, so a wait that starts over would never end. */
+  /** Checkpoints are less than 2 s apart, so a wait that restarted from zero would never finish. */
   @Test
   void timedWaitsContinueWithTheirRemainingTime() throws Exception {
     job.compile("remaining-time.c").start("sleep 2 & ./program; wait");
@@ -152,7 +152,10 @@ class LiveProcessStateIT {
     assertThat(job.finish()).isEqualTo("0\n");
   }
 
-  /** The signal is sent while the job is stopped, because the job's answer has not been read. */
+  /**
+   * The job is still stopped when the signal is sent, because the checkpoint reply has not been
+   * read.
+   */
   @Test
   void aSignalThatArrivesDuringACheckpointInterruptsTheWait() throws IOException {
     job.start(

@@ -69,7 +69,8 @@ class LiveProgramsIT {
   }
 
   /**
-   * A job that runs its program again and again, each time in a new directory, until told to stop.
+   * A job that runs its program in a loop, each time in a new directory, until {@link #stop()} is
+   * called.
    */
   private record Job(Program program, String id, Path folder) {
     static Job submit(Program program, String... options) throws IOException {
@@ -79,7 +80,8 @@ class LiveProgramsIT {
               + program.script()
               + "\n); done";
       Job job = new Job(program, LiveProgramsIT.submit(folder, loop, options), folder);
-      mosey.await("its first run", () -> folder.toFile().list().length, count -> count > 0);
+      mosey.await(
+          "the program's first run", () -> folder.toFile().list().length, count -> count > 0);
       return job;
     }
 
@@ -180,7 +182,10 @@ class LiveProgramsIT {
     record(program, 1, outcome);
   }
 
-  /** A program that is refused may still migrate while it starts, so only the refusals count. */
+  /**
+   * Migrates the job repeatedly. If a refusal is expected, only refusals count, because the program
+   * may still migrate during startup.
+   */
   private static void migrate(Job job) {
     String refusal = job.program().refusal();
     List<String> errors = new ArrayList<>();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The monitor in a real terminal: keys are typed, and what is seen is compared. */
+/** Runs {@code mon} in a real terminal, sends keys, and checks the screen. */
 class MonIT {
   private static final String SAVING =
       "trap 'exit 85' TERM; i=0; while [ $i -lt 3000 ]; do i=$((i + 1)); sleep 0.1; done";
@@ -41,10 +41,10 @@ class MonIT {
     }
   }
 
-  /** A shell in a terminal of 80 columns and 24 lines. */
+  /** Opens a shell in an 80x24 terminal. */
   @BeforeEach
   void openTerminal() {
-    // Each its own server: the one before may still be ending.
+    // Use a new tmux server for each test, because the previous one may still be exiting.
     socket = mosey.folder().resolve("tmux-" + ++terminals).toString();
     tmux("-f", "/dev/null", "new-session", "-d", "-x", "80", "-y", "24", "env", "PS1=$ ", "sh");
     tmux("set-option", "-g", "window-size", "manual");
@@ -83,7 +83,7 @@ class MonIT {
     return mosey.json("mosctl", "status", name).path("items").path(0).path("http").asText();
   }
 
-  /** Starts the monitor so that what it leaves behind can be compared with what it found. */
+  /** Starts the monitor, saving the terminal settings before and after it runs. */
   private static void starts(String monitor) {
     types("clear; stty -g >before; " + monitor + "; echo ended $?; stty -g >after", "Enter");
   }
@@ -123,7 +123,7 @@ class MonIT {
                 SAVING)
             .ok()
             .line();
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     String from = mosey.json("mosq", "show", id).path("host").asText();
     String to = from.equals("alpha") ? "beta" : "alpha";
     starts("mon");
@@ -140,7 +140,9 @@ class MonIT {
     sees(id + " migrated from " + from + " to " + to + " in ");
     types("Enter");
     sees("host " + to + ", home ");
-    sees("the move in its ledger", seen -> seen.contains(" ms manual ") && seen.contains("MOVED"));
+    sees(
+        "the migration in the task's details",
+        seen -> seen.contains(" ms manual ") && seen.contains("MOVED"));
     types("Escape", "4");
     sees("migrations, newest first");
     types("q");
@@ -186,13 +188,13 @@ class MonIT {
     assertThat(sees("2 of 2 nodes up").lines().findFirst().orElseThrow()).contains(" beta ");
     mosey.kill9("beta");
     sees("beta is unreachable; switched to alpha");
-    sees("beta away", screen -> screen.contains("1 of 2 nodes up"));
+    sees("beta to be shown as down", screen -> screen.contains("1 of 2 nodes up"));
     mosey.kill9("alpha");
     String screen = sees("no node is reachable");
     assertThat(screen).contains("1 of 2 nodes up", "> alpha up ");
     mosey.run("mosixd", "start", "--local", "2").ok();
     sees(
-        "its answers again",
+        "the monitor to reconnect",
         seen -> !seen.contains("is reachable") && seen.contains("2 of 2 nodes up"));
     types("q");
     isAsBefore("ended 0");
@@ -205,7 +207,7 @@ class MonIT {
             .run("mosq", "submit", "--on", "alpha,beta", "--move", "restart", "--", "sleep", "600")
             .ok()
             .line();
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     starts("mon --every 1h");
     sees(id);
     types("4");
@@ -213,9 +215,11 @@ class MonIT {
     String from = mosey.json("mosq", "show", id).path("host").asText();
     String to = from.equals("alpha") ? "beta" : "alpha";
     mosey.run("migrate", id, to).ok();
-    sees("the move", screen -> screen.lines().anyMatch(line -> line.contains(id)));
+    sees("the migration", screen -> screen.lines().anyMatch(line -> line.contains(id)));
     types("2");
-    sees("it there", screen -> screen.lines().anyMatch(l -> l.contains(id) && l.contains(to)));
+    sees(
+        "the task on the target node",
+        screen -> screen.lines().anyMatch(l -> l.contains(id) && l.contains(to)));
     types("q");
     isAsBefore("ended 0");
     mosey.run("mosq", "cancel", id).ok();
@@ -226,7 +230,8 @@ class MonIT {
     for (boolean byKey : List.of(true, false)) {
       starts("mon");
       sees("2 of 2 nodes up");
-      // Whoever reads keys leaves the settings alone: it would do so after they were put back, too.
+      // The key reader must not change the terminal settings, because it would also do so after
+      // they were restored.
       String terminal = tmux("display-message", "-p", "#{pane_tty}").strip();
       assertThat(mosey.run("stty", "-F", terminal, "-a").ok().out()).contains("min = 1; time = 0");
       if (byKey) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** {@code mosrun} as a shell, xargs and make use it, on three nodes. */
+/** Tests {@code mosrun} from a shell, xargs and make, on three nodes. */
 @ResourceLock(Installation.SHARED)
 class MosrunIT {
   private static Installation mosey;
@@ -78,7 +78,7 @@ class MosrunIT {
     assertThat(shell("mosrun -r beta echo said; mosq logs -f last").ok().out()).isEqualTo("said\n");
   }
 
-  /** With --detach its streams pass the client, as they do between machines. */
+  /** With --detach, the streams are relayed through the client, as they are between machines. */
   @Test
   void whoWritesWhatNobodyReadsAnyMoreIsToldAndNobodyElse() {
     String program = "'yes; echo $? >after; exit 5'";
@@ -94,13 +94,13 @@ class MosrunIT {
   void mosixLettersForACheckpointTakeTheIdOfItsProcess() {
     String id = shell("mosq submit -- sleep 600").ok().line();
     mosey.await(
-        "it to run",
+        "the job to run",
         () -> mosey.json("mosq", "show", id).path("state").asText(),
         state -> state.equals("running"));
     assertThat(shell("migrate " + id + " freeze && mosrun -I " + id).ok().out())
         .contains(id, "frozen");
     assertThat(shell("mosrun -R " + id).ok().out()).contains(id);
-    mosey.await("it to go on", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to resume", () -> mosey.state(id), "running"::equals);
     shell("mosq cancel " + id).ok();
   }
 
@@ -111,7 +111,7 @@ class MosrunIT {
     assertThat(said.ok().out().lines()).hasSize(6);
     assertThat(said.out().lines().distinct()).hasSize(2).allMatch(name -> name.startsWith("pipe:"));
     assertThat(shell("printf 12345 | (mosrun -r beta head -c 2; echo; cat) | cat").ok().out())
-        .as("what it leaves unread is the next one's")
+        .as("unread input remains for the next command")
         .isEqualTo("12\n345");
     assertThat(shell("mosrun -r beta env | grep MOSEY_STDOUT").out()).isEmpty();
   }
@@ -132,7 +132,7 @@ class MosrunIT {
         "mosrun sh -c 'trap \"echo >over; exit\" HUP; echo >ready;"
             + " while :; do sleep 0.05; done' >out 2>&1 & client=$!;"
             + " until [ -e ready ]; do sleep 0.05; done; kill -9 $client");
-    mosey.await("the program to be hung up on", () -> Files.exists(over), Boolean::booleanValue);
+    mosey.await("the program to receive SIGHUP", () -> Files.exists(over), Boolean::booleanValue);
   }
 
   @Test

@@ -18,12 +18,14 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code mosrun} in a terminal: keys typed and the screen read through tmux. */
+/** Tests {@code mosrun} in a terminal, using tmux to send keys and read the screen. */
 @ResourceLock(Installation.SHARED)
 class MosrunTerminalIT {
   private static Installation mosey;
 
-  /** A server of its own for each terminal: one that ends is still there for a moment. */
+  /**
+   * The tmux server name. Each terminal gets a new server, because a killed server lingers briefly.
+   */
   private static String server;
 
   private static int servers;
@@ -95,15 +97,16 @@ class MosrunTerminalIT {
     type(":wq", "Enter");
     awaitScreen("was 0");
     Path folder = mosey.folder();
-    // The shell makes the file before stty writes to it.
+    // The shell creates the file before stty writes to it.
     mosey.await("after", () -> folder.resolve("after").toFile().length(), length -> length > 0);
     assertThat(folder.resolve("note")).hasContent("hello");
     assertThat(folder.resolve("after")).hasSameTextualContentAs(folder.resolve("before"));
   }
 
   /**
-   * What is awaited must not be in what was typed: the shell repeats that when a job stops and goes
-   * on, and a key for the program that is sent too early or too late is the shell's.
+   * The awaited text must not appear in the typed command, which the shell echoes when a job stops
+   * or resumes. Otherwise a key could be sent at the wrong time and reach the shell instead of the
+   * program.
    */
   @ParameterizedTest
   @ValueSource(strings = {"", "MOSEY_NO_SERVER=1 "})
@@ -127,7 +130,10 @@ class MosrunTerminalIT {
     awaitScreen("was 0");
   }
 
-  /** Whether a program that has this terminal goes without a JVM of its own. */
+  /**
+   * True if a process in this terminal is the native front end, which runs without a JVM of its
+   * own.
+   */
   private static boolean hasFront() {
     String front = mosey.programs().resolve("mosey-front").toString();
     long shell = Long.parseLong(tmux("display-message", "-p", "#{pane_pid}").ok().line());
@@ -162,7 +168,7 @@ class MosrunTerminalIT {
     close();
     open();
     type("mosrun --attach " + id + "; echo was $?", "Enter");
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     type("two", "Enter");
     awaitScreen("then two");
     awaitScreen("was 0");

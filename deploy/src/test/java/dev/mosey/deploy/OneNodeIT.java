@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * One node, driven by the commands a user types: a durable queue, bodies, their output and their
- * exit.
+ * Tests a single node through the command-line tools: the durable queue, workloads, their output
+ * and exit status.
  */
 class OneNodeIT {
   private static Installation mosey;
@@ -144,7 +144,7 @@ class OneNodeIT {
       return Json.MAPPER.readTree(
           mosey.run("curl", "-sfH", key, mosey.url(node) + path).ok().out());
     } catch (IOException noJson) {
-      throw new AssertionError(path + " is answered without JSON", noJson);
+      throw new AssertionError(path + " did not return JSON", noJson);
     }
   }
 
@@ -155,7 +155,9 @@ class OneNodeIT {
     String id;
     int status;
     int tries = 0;
-    do { // One whose second was over before it ignored anything shows nothing.
+    // Retry if the time limit expired before the trap was installed, because such a run proves
+    // nothing.
+    do {
       id = mosey.run(submit).ok().line();
       status = mosey.run("mosq", "wait", id).status();
     } while (mosey.run("mosq", "logs", id).ok().out().isEmpty() && ++tries < 3);
@@ -166,10 +168,10 @@ class OneNodeIT {
   @Test
   void cancelEndsWhatRunsAndWhatWaits() {
     String running = mosey.run("mosq", "submit", "--", "sleep", "600").ok().line();
-    mosey.await("it to run", () -> mosey.state(running), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(running), "running"::equals);
     String held = mosey.run("mosq", "submit", "--hold", "--", "true").ok().line();
     mosey.run("mosq", "cancel", running, held).ok();
-    mosey.await("it to end", () -> mosey.state(running), "cancelled"::equals);
+    mosey.await("the job to be cancelled", () -> mosey.state(running), "cancelled"::equals);
     assertThat(mosey.state(held)).isEqualTo("cancelled");
   }
 

@@ -14,7 +14,7 @@ import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 
-/** The web page of a node of the shared installation, open in a real browser. */
+/** Base class for tests that open the shared cluster's web page in a real browser. */
 abstract class OpenPage {
   static Installation mosey;
   static Browser opened;
@@ -46,19 +46,22 @@ abstract class OpenPage {
     sees(".link", "live");
   }
 
-  /** Slots are few. */
+  /** Frees the few slots for the next test. */
   @AfterEach
   void endWhatRuns() {
     mosey.run("mosq", "cancel", "all");
   }
 
-  /** The policy forbids what is dangerous; that it forbade something would be a fault too. */
+  /**
+   * A Content Security Policy violation is a bug in the page, even though the browser blocked the
+   * action.
+   */
   @AfterEach
   void nothingWasRefusedAndNothingFailed() {
     assertThat(opened.faults()).isEmpty();
   }
 
-  /** What stands in all elements that the selector names. */
+  /** Returns the text of all elements that match the selector. */
   static String text(String selector) {
     return String.valueOf(
         browser.executeScript(
@@ -79,7 +82,10 @@ abstract class OpenPage {
         .line();
   }
 
-  /** Returns when none is left: what the test before has cancelled may still have had some. */
+  /**
+   * Waits until a new array occupies every slot. Jobs cancelled by the previous test may still hold
+   * some at first.
+   */
   static void takeAllSlots() {
     String id = submit("--array", "1-500", "--", "sleep", "1000");
     int slots =
@@ -113,14 +119,14 @@ abstract class OpenPage {
     browser.executeScript("location.hash = arguments[0]", "#/" + place);
   }
 
-  /** As somebody does who has no mouse: the button is found by its name, reached and pressed. */
+  /** Finds a button by its label and presses it with the keyboard. */
   static void press(String name) {
     String find =
         "return [...document.querySelectorAll('button')].find(e => e.innerText === arguments[0])";
     typeInto("a button " + name, () -> browser.executeScript(find, name), Keys.ENTER);
   }
 
-  /** Types into the first element that the selector names, once it can be typed into. */
+  /** Types into the first element that matches the selector, once that element accepts input. */
   static void type(String selector, CharSequence... keys) {
     String find = "return document.querySelector(arguments[0])";
     typeInto(selector, () -> browser.executeScript(find, selector), keys);

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Somebody's own machine: beta takes guests only while nobody types at this test's terminal. */
+/**
+ * Tests owner activity on a desktop machine: beta accepts guests only while this test's terminal is
+ * idle.
+ */
 class OwnerIT {
   private static final Duration PROMISED = Duration.ofSeconds(2);
 
@@ -59,7 +62,10 @@ class OwnerIT {
     return (FileTime) Files.getAttribute(device, "lastAccessTime");
   }
 
-  /** Until the kernel has noted it, which it does once in eight seconds. */
+  /**
+   * Types until the terminal's access time changes. The kernel updates that time once every eight
+   * seconds.
+   */
   private void type() throws IOException {
     FileTime before = lastRead();
     mosey.await("the terminal to be read", this::typeLine, now -> !now.equals(before));
@@ -80,11 +86,11 @@ class OwnerIT {
     mosey.run("touch", "-a", "-d", when, device.toString()).ok();
   }
 
-  /** Types; how long the process goes on after that. */
+  /** Types at the terminal and returns how long the process kept running afterwards. */
   private Duration untilItStands(long pid) throws IOException {
     type();
     long typed = System.nanoTime();
-    mosey.await("it to stand still", () -> state(pid), state -> state == 'T');
+    mosey.await("the guest to be suspended", () -> state(pid), state -> state == 'T');
     return Duration.ofNanos(System.nanoTime() - typed);
   }
 
@@ -108,41 +114,41 @@ class OwnerIT {
   void guestsStopWithinTwoSecondsWhenItsOwnerIsBackAndGoOnLaterWithNothingLost()
       throws IOException {
     Path folder = mosey.folder();
-    // One process: a shell may stop in the middle of a fork.
+    // Use a single process, because a shell could be stopped in the middle of a fork.
     String counts =
         "$| = 1; open F, '>pid'; print F $$; close F;"
             + " until (-e 'go') { print ++$i, qq(\\n); select undef, undef, undef, 0.02 }"
             + " open F, '>last'; print F $i; close F";
     String guest = submit("alpha", "perl", "-e", counts);
     mosey.await("the guest to run", () -> mosey.state(guest), "running"::equals);
-    mosey.await("its number", () -> folder.resolve("pid").toFile().length(), size -> size > 0);
+    mosey.await("the guest's PID", () -> folder.resolve("pid").toFile().length(), size -> size > 0);
     long pid = Long.parseLong(Files.readString(folder.resolve("pid")).strip());
 
     Duration took = untilItStands(pid);
-    // A machine that stalls for a second may do so once or twice, but not each time.
+    // Retry, because a busy machine may stall for a second once or twice, but not every time.
     for (int tries = 1; took.compareTo(PROMISED) >= 0 && tries < 3; tries++) {
       lastKeyAt("1 minute ago");
-      mosey.await("it to go on", () -> state(pid), state -> state != 'T');
+      mosey.await("the guest to resume", () -> state(pid), state -> state != 'T');
       took = untilItStands(pid);
     }
     assertThat(took).isLessThan(PROMISED);
-    lastKeyAt("1 hour"); // its owner stays
+    lastKeyAt("1 hour"); // a future time keeps the owner active
 
     mosey.await(
-        "others to know why",
+        "alpha to report the owner's activity",
         () -> mosey.json("mosctl", "--node", mosey.url("alpha"), "status", "beta").toString(),
         said -> said.contains("the owner is at the keyboard"));
-    mosey.await("its state", () -> mosey.state(guest), "frozen"::equals);
+    mosey.await("the guest to be reported as frozen", () -> mosey.state(guest), "frozen"::equals);
     assertThat(mosey.json("mosq", "show", guest).path("cause").asText()).isEqualTo("owner_active");
     String waits = submit("alpha", "true");
     mosey.await(
-        "who waits to be told why",
+        "the pending job's reason",
         () -> mosey.run("mosq", "why", waits).ok().out(),
         why -> why.contains("not accepting guests: the owner is at the keyboard"));
     mosey.run("mosq", "wait", submit("beta", "true")).ok();
 
     lastKeyAt("9 seconds ago");
-    mosey.await("it to go on", () -> mosey.state(guest), "running"::equals);
+    mosey.await("the guest to resume", () -> mosey.state(guest), "running"::equals);
     assertThat(state(pid)).isNotEqualTo('T');
     mosey.run("mosq", "wait", waits).ok();
     Files.createFile(folder.resolve("go"));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code deploy/package} makes: Mosey with a Java of its own. */
+/** Tests the packages built by {@code deploy/package}, which bundle a Java runtime. */
 class PackageIT {
   private static final long BYTES_MOST = 120_000_000;
 
@@ -60,7 +60,7 @@ class PackageIT {
     }
   }
 
-  /** Whatever a build puts into the distribution, but for what belongs to one machine. */
+  /** Returns the package paths of all files in the distribution, except machine-specific ones. */
   private List<String> distributed() throws IOException {
     Path built = mosey.programs().getParent();
     try (Stream<Path> files = Files.walk(built)) {
@@ -73,7 +73,9 @@ class PackageIT {
     }
   }
 
-  /** As several machines have it from one server. */
+  /**
+   * Runs the archive from a read-only mount, as when several machines share it from a file server.
+   */
   private void theArchiveRunsFromWhereNobodyCanWrite() throws IOException {
     String line =
         """

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The web page with 500 machines and 10,000 processes; it prints what it measures. Script and
- * memory are counted by the browser, and say the same on a busy machine.
+ * Measures the web page with 500 nodes and 10,000 tasks, and prints the results. Script time and
+ * memory come from the browser's counters, so machine load does not affect them.
  */
 @Tag("long")
 class PageAtScaleIT {
   private static final int MACHINES = 500;
   private static final int PROCESSES = 10_000;
 
-  /** So many times faster than usual an hour goes by. */
+  /** The factor by which the page's clock is accelerated. */
   private static final int SPEED = 60;
 
   private static final double MIB = 1024 * 1024;
@@ -48,7 +48,7 @@ class PageAtScaleIT {
     }
   }
 
-  /** Opens the page anew, and says after how many milliseconds it was drawn. */
+  /** Reloads the page and returns the milliseconds until it was first rendered. */
   private static double firstView() {
     browser.driver().get("about:blank");
     browser.driver().get(cluster.link());
@@ -75,7 +75,10 @@ class PageAtScaleIT {
     assertThat(millis[3]).isLessThan(1000);
   }
 
-  /** Some end, as many begin, one moves; returns when the page has drawn it. */
+  /**
+   * Finishes {@code each} tasks, starts as many, and migrates one. Returns once the page has
+   * rendered the changes.
+   */
   private static void change(int each, int pageSeconds) {
     for (int i = 0; i < each; i++) {
       tell("job-ended", told % PROCESSES, Map.of("state", "done"));
@@ -154,7 +157,7 @@ class PageAtScaleIT {
     }
   }
 
-  /** What the page holds, in bytes; what it has let go of is not counted. */
+  /** Returns the page's heap usage in bytes after a garbage collection. */
   private static double memory() {
     browser.driver().executeCdpCommand("HeapProfiler.collectGarbage", Map.of());
     return browser.metric("JSHeapUsedSize");

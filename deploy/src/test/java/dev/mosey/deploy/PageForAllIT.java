@@ -14,10 +14,13 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.interactions.Actions;
 
-/** The web page for who hears it, has no mouse, sees little, or holds it in one hand. */
+/**
+ * Tests the web page's accessibility: screen readers, keyboard navigation, contrast and phone
+ * screens.
+ */
 @ResourceLock(Installation.SHARED)
 class PageForAllIT extends OpenPage {
-  /** Somebody would have to know what they are without seeing them. */
+  /** The roles that need an accessible name. */
   private static final Set<String> NAMED =
       Set.of(
           "button",
@@ -42,7 +45,7 @@ class PageForAllIT extends OpenPage {
     browser.executeCdpCommand("Emulation.setEmulatedMedia", Map.of("features", List.of()));
   }
 
-  /** All views with something on them; each is looked at by the check. */
+  /** Populates every view and runs the check on each. */
   private static void everywhere(Runnable check) {
     String runs = submit("--", "sh", "-c", "echo out; echo err >&2; sleep 100");
     host(runs);
@@ -71,7 +74,7 @@ class PageForAllIT extends OpenPage {
     check.run();
     open("job/" + runs);
     sees(".stderr h2", "stderr");
-    // Lines out of sight are not laid out, and so have no text.
+    // Off-screen lines are not laid out, so they have no text.
     browser.executeScript("document.querySelector('.stderr').scrollIntoView()");
     sees(".stderr .text", "err");
     check.run();
@@ -125,7 +128,7 @@ class PageForAllIT extends OpenPage {
         });
   }
 
-  /** Texts that stand out too little from what is behind them: 4.5 to 1, or 3 to 1 when large. */
+  /** A script that lists text with a contrast ratio below 4.5:1, or below 3:1 for large text. */
   private static final String FAINT =
       """
       const numbers = (colour) => {
@@ -185,7 +188,7 @@ class PageForAllIT extends OpenPage {
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 600));
   }
 
-  /** What reaches beyond the right edge, or can hardly be hit with a thumb. */
+  /** A script that lists elements that overflow the right edge or are too small to tap. */
   private static final String AWKWARD =
       """
       const awkward = [];
@@ -214,7 +217,7 @@ class PageForAllIT extends OpenPage {
                 .isEmpty());
   }
 
-  /** Presses a key, wherever the keyboard is. */
+  /** Sends a key to the focused element. */
   private static void type(Keys key) {
     new Actions(browser).sendKeys(key).perform();
   }
@@ -236,7 +239,7 @@ class PageForAllIT extends OpenPage {
     sees("dialog", "Cancel");
     type(Keys.ESCAPE);
     mosey.await(
-        "the question to go",
+        "the dialog to close",
         () -> browser.switchTo().activeElement().getText(),
         text -> text.equals("Cancel"));
   }

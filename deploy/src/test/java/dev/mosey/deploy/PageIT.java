@@ -10,7 +10,7 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.chromium.ChromiumNetworkConditions;
 
-/** What the web page shows and does, beside the commands that say the same. */
+/** Tests the web page's views and actions, and compares them with the command-line tools. */
 @ResourceLock(Installation.SHARED)
 class PageIT extends OpenPage {
   @Test
@@ -25,7 +25,7 @@ class PageIT extends OpenPage {
     assertThat(text(node(before))).doesNotContain("hare");
     sees(".moves", id + " " + before + " → " + after);
     mosey.run("mosq", "cancel", id).ok();
-    mosey.await("it to go", () -> text(".nodes"), seen -> !seen.contains("hare"));
+    mosey.await("the task to disappear", () -> text(".nodes"), seen -> !seen.contains("hare"));
   }
 
   @Test
@@ -50,7 +50,7 @@ class PageIT extends OpenPage {
     type("dialog input", Keys.chord(Keys.CONTROL, "a"), "7");
     press("Set priority");
     mosey.await(
-        "its priority",
+        "the new priority",
         () -> mosey.json("mosq", "show", id).path("priority").asInt(),
         priority -> priority == 7);
     open("queue");
@@ -96,7 +96,7 @@ class PageIT extends OpenPage {
         .isEqualTo("echo much");
     press("Close");
     mosey.await(
-        "the question to go", () -> browser.findElements(By.cssSelector("dialog")), List::isEmpty);
+        "the dialog to close", () -> browser.findElements(By.cssSelector("dialog")), List::isEmpty);
   }
 
   @Test
@@ -143,7 +143,7 @@ class PageIT extends OpenPage {
     assertThat(text(".stdout .text")).doesNotContain("two");
   }
 
-  /** A picture of one point. */
+  /** A one-pixel image. */
   private static final String PNG =
       "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAA"
           + "DUlEQVR4nGNgYGD4DwABBAEAX+XDSwAAAABJRU5ErkJggg==";
@@ -217,7 +217,7 @@ class PageIT extends OpenPage {
     press("Cancel");
     sees("dialog", "will be killed and lose all progress");
     type("dialog button", Keys.ESCAPE);
-    mosey.await("it to run on", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to keep running", () -> mosey.state(id), "running"::equals);
     press("Freeze");
     press("Resume");
     sees(".said", "resume");
@@ -268,7 +268,7 @@ class PageIT extends OpenPage {
     String after = before.equals("beta") ? "gamma" : "beta";
     awaitRoom(id, after);
     drag("dragstart", node(before) + " [href$='" + id + "']");
-    mosey.await("what it would bring", () -> text(node(after) + " .hint"), s -> !s.isEmpty());
+    mosey.await("the migration estimate", () -> text(node(after) + " .hint"), s -> !s.isEmpty());
     drag("dragover", node(after));
     sees(node(after) + " .hint", "The task ");
     drag("drop", node(after));
@@ -276,15 +276,18 @@ class PageIT extends OpenPage {
     sees(node(after) + " .guest", "dragged");
   }
 
-  /** The page asks once what a move would bring, and the test before may have left a node full. */
+  /**
+   * Waits for free capacity on the node. The page requests a migration estimate only once, and the
+   * previous test may have left the node full.
+   */
   private static void awaitRoom(String id, String node) {
     mosey.await(
-        node + " to have room for " + id,
+        node + " to have capacity for " + id,
         () -> mosey.json("mosq", "why", id, node).at("/nodes/0"),
         there -> there.path("could").asBoolean());
   }
 
-  /** Chromium without a screen drags nothing itself. */
+  /** Dispatches a synthetic drag event, because headless Chromium does not support dragging. */
   private static void drag(String event, String selector) {
     browser.executeScript(
         "document.querySelector(arguments[1]).dispatchEvent(new DragEvent(arguments[0],"

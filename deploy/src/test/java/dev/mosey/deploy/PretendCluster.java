@@ -27,8 +27,8 @@ import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
- * Answers the web page as a node of a large cluster would, in fields and size, since no test can
- * start five hundred machines.
+ * Serves the web page with API responses that have the fields and size of a large cluster's,
+ * because a test cannot start 500 machines.
  */
 final class PretendCluster implements AutoCloseable {
   private static final String API = "/mosey/v1/";
@@ -63,7 +63,7 @@ final class PretendCluster implements AutoCloseable {
     server.start();
   }
 
-  /** What a person opens. */
+  /** Returns the URL to open in a browser. */
   String link() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/#token=t";
   }
@@ -162,7 +162,7 @@ final class PretendCluster implements AutoCloseable {
     return Map.of("at", at, "load", load, "running", running, "waiting", waiting, "nodes", nodes);
   }
 
-  /** Tells all pages that listen. */
+  /** Sends an event to all connected pages. */
   void tell(Map<String, Object> event) {
     if (event.get("event").equals("move")) {
       Map<String, Object> line = new HashMap<>(event);
@@ -203,7 +203,7 @@ final class PretendCluster implements AutoCloseable {
         changes ? Json.bytes(Map.of("items", moves)) : answers.get(what));
   }
 
-  /** The page as a node serves it. */
+  /** Serves a static file of the page as a real node does. */
   private void part(HttpExchange exchange) throws IOException {
     HttpResponse part = page.response(exchange.getRequestURI().getPath(), null);
     part.getHeaders()

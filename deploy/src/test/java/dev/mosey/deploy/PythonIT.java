@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Functions of Python programs run on the cluster. */
+/** Tests running Python functions on the cluster. */
 @ResourceLock(Installation.SHARED)
 class PythonIT {
   private static final Pattern BLOCK =

@@ -17,15 +17,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Types every command of the README, and of the guides to its features, in order, one page in one
- * shell: what they say works. Commands are what stands in blocks marked {@code sh}.
+ * Runs the commands in the {@code sh} code blocks of the README and the feature guides, in order,
+ * with one shell per page.
  */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // Starts first because this is one of the slowest classes.
 class ReadmeIT {
   private static final Pattern BLOCK =
       Pattern.compile("^```sh\\n(.*?)^```", Pattern.MULTILINE | Pattern.DOTALL);
 
-  /** Commands that other tests run whole: the demo, the build, and the tests themselves. */
+  /**
+   * Prefixes of commands that are covered elsewhere: the demo, the build and the tests themselves.
+   */
   private static final List<String> RUN_ELSEWHERE =
       List.of("deploy/demo", "mvn ", "git clone", "export PATH=");
 
@@ -45,7 +47,7 @@ class ReadmeIT {
     }
   }
 
-  /** What stands in the blocks of a page, one behind the other. */
+  /** Returns the contents of a page's {@code sh} code blocks, in order. */
   static List<String> blocks(Installation mosey, String page) throws IOException {
     return BLOCK
         .matcher(Files.readString(mosey.root().resolve(page)))

@@ -12,8 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What a node of a released version stored opens whole, and its work goes on. The archives are made
- * by {@code keep-data} beside them, one for each release that changed what is stored.
+ * Checks that data stored by a released version loads completely and that its jobs continue. The
+ * {@code keep-data} script next to the archives creates one for each release that changed the
+ * storage format.
  */
 class ReleasedDataIT {
   private static final Path ARCHIVES = Path.of("deploy/src/test/resources/released");
@@ -32,7 +33,7 @@ class ReleasedDataIT {
     try (Installation mosey = new Installation()) {
       String archive = mosey.root().resolve(ARCHIVES).resolve(release).toString();
       mosey.run("tar", "-xzf", archive).ok();
-      // Its key lies where an installation has it by default.
+      // The archive has the cluster key in the default location.
       mosey.environment().put("MOSEY_KEY_DIR", mosey.folder().resolve("config/mosey") + "");
       mosey.environment().put("XDG_STATE_HOME", mosey.folder().resolve("state") + "");
       mosey.run("mosixd", "start").ok();

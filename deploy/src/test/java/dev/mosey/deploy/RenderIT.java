@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The recipe for a film with Blender and ffmpeg themselves, while a node is lost. */
+/**
+ * Runs the film rendering recipe with the real Blender and ffmpeg, and kills a node during the run.
+ */
 @Tag("long")
 class RenderIT {
   private static final int FRAMES = 20;
@@ -43,7 +45,7 @@ class RenderIT {
       for (JsonNode frame : mosey.json("mosq", "listall", "--elements", "last").path("items")) {
         restarted += frame.path("restarts").asInt();
       }
-      assertThat(restarted).as("pictures that were begun again").isPositive();
+      assertThat(restarted).as("restarted frames").isPositive();
       assertThat(IntStream.rangeClosed(1, FRAMES))
           .allMatch(i -> Files.exists(mosey.folder().resolve("f_%04d.png".formatted(i))));
       String count =

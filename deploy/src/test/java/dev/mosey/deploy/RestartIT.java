@@ -16,17 +16,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Daemons are replaced while what they run runs on: {@code mosixd restart}. */
+/** Checks that {@code mosixd restart} replaces daemons while their tasks keep running. */
 class RestartIT {
   private static final String[] NODES = {"alpha", "beta", "gamma"};
 
-  /** Writes a line every tenth of a second, and which process it is, until its file is there. */
+  /** A script that prints a counter and its PID every 100 ms until the file $0 exists. */
   private static final String LINES =
       "i=0; until [ -e $0 ]; do i=$((i+1)); echo $i of $$; sleep 0.1; done; echo $i in all; exit 7";
 
   private static Installation mosey;
 
-  /** A link to the version that is installed. */
+  /** A symbolic link to the installed version. */
   private static Path version;
 
   private final Path until = mosey.folder().resolve("until-" + UUID.randomUUID());
@@ -43,7 +43,7 @@ class RestartIT {
     return mosey.programs().getParent();
   }
 
-  /** As an upgrade does it: the same programs in another place, to which the link leads now. */
+  /** Simulates an upgrade: copies the programs to a new directory and points the link there. */
   private static Path installAnother() throws IOException {
     Path next = Files.createDirectory(mosey.folder().resolve("next"));
     mosey.run("cp", "-a", mosey.programs().toString(), next.toString()).ok();
@@ -59,7 +59,7 @@ class RestartIT {
 
   private static void awaitThree() {
     mosey.await(
-        "three nodes that know each other",
+        "all three nodes to be up",
         () -> mosey.json("mosctl", "status").path("items"),
         nodes -> {
           int up = 0;
@@ -79,7 +79,10 @@ class RestartIT {
     return id;
   }
 
-  /** What a client is attached to, with its input still open; its streams pass the nodes. */
+  /**
+   * Starts an attached program whose stdin stays open and whose streams are relayed through the
+   * nodes. Returns its output file.
+   */
   private Path attachTo(String node) {
     Path out = mosey.folder().resolve("attached-" + node);
     String program =
@@ -90,7 +93,10 @@ class RestartIT {
     mosey
         .run("sh", "-c", "{ " + input + run + "; echo $?; } >" + out + " 2>" + out + ".err &")
         .ok();
-    mosey.await(node + " to run it", () -> out.toFile().length() > 0, Boolean::booleanValue);
+    mosey.await(
+        node + " to run the attached program",
+        () -> out.toFile().length() > 0,
+        Boolean::booleanValue);
     return out;
   }
 
@@ -108,7 +114,8 @@ class RestartIT {
     Map<String, String> jobs = new LinkedHashMap<>();
     for (String node : NODES) {
       jobs.put(submitOn(node), node);
-      // A restart takes longer where others keep the machine busy; this is no test of speed.
+      // Use a long lease, because a restart is slow on a busy machine and this test does not
+      // measure speed.
       jobs.put(submitOn(node, "--move", "restart", "--lock", "--lease", "60s"), node);
     }
     List<Path> attached = List.of(attachTo("alpha"), attachTo("beta"));
@@ -125,7 +132,7 @@ class RestartIT {
     assertThat(mosey.run("mosctl", "restart", "beta").ok().out()).contains("keep running");
     Path began = Path.of("/proc", daemons.get("beta").toString(), "cmdline");
     mosey.await(
-        "beta to be the other version",
+        "beta to run the new version",
         () -> lines(began).toString(),
         command -> command.contains("-Dmosey.home=" + next + "\0"));
     String later = mosey.run("mosq", "submit", "--", "true").ok().line();
@@ -169,7 +176,7 @@ class RestartIT {
       Installation.Said said = mosey.run("mosixd", "restart");
       assertThat(said.status()).isEqualTo(1);
       assertThat(said.err()).contains("not restarting alpha").contains("mosd.slots");
-      assertThat(mosey.run("mosixd", "status").status()).as("all run").isZero();
+      assertThat(mosey.run("mosixd", "status").status()).as("all nodes are running").isZero();
     } finally {
       Files.delete(file);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A node that only queues and one that only hosts, as one cluster. */
+/** Tests a cluster of one queue-only node and one host-only node. */
 class RolesIT {
   private static Installation mosey;
 
@@ -54,7 +54,7 @@ class RolesIT {
   @Test
   void whatAsksForMoreThanTheHostHasWaitsAndIsToldWhy() {
     mosey.await(
-        "what beta has to be known",
+        "beta's slots and labels to be reported",
         () -> mosey.json("mosctl", "status", "beta").at("/items/0"),
         beta -> beta.has("slots") && beta.has("labels"));
     Said said =

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
- * How programs of two users of this machine run in a shared cluster, and what they can't get at:
- * lines of the list in docs/sharing.md. Needs root, as the daemon does.
+ * Tests the identity and isolation of two local users' programs in a shared cluster, following the
+ * list in docs/sharing.md. Needs root, as the daemon does.
  */
 @ResourceLock(Installation.USERS)
 class RunAsIT {
@@ -45,10 +45,10 @@ class RunAsIT {
     mosey.environment().put("MOSD_USERS_SHARED", "on");
     mosey.environment().put("MOSD_USERS_LOGIN", mosey.environment().get("MOSEY_LOGIN"));
     mosey.run("mosixd", "start", "--name", "alpha").ok();
-    // Two on one machine: people are known by the first.
+    // Both nodes run on one machine, and users authenticate through the first.
     mosey.environment().put("MOSD_USERS_LOGIN", mosey.folder().resolve("other").toString());
     String first = "127.0.0.1:" + mosey.environment().get("MOSD_PORT");
-    // Every user may open /dev/fuse there, as udev arranges it.
+    // Let every user open /dev/fuse on beta, as udev normally does.
     String withFuse =
         "mkdir dev; mount -t tmpfs tmpfs dev; cp -a /dev/fuse dev; chmod 666 dev/fuse;"
             + " mount --bind dev/fuse /dev/fuse; exec \"$@\"";
@@ -83,7 +83,7 @@ class RunAsIT {
     return mosey.folder().resolve(user);
   }
 
-  /** What a shell of this user says, who has no key, in a login of their own. */
+  /** Runs a script as the given user, in a clean login environment without the cluster key. */
   private static Said as(String user, String script) {
     List<String> words =
         new ArrayList<>(
@@ -146,7 +146,7 @@ class RunAsIT {
     assertThat(printed(ANN, "cat " + work + "/file; mosq cancel " + job)).startsWith("secret\n");
   }
 
-  /** As a result, as a folder above one, and as the file to which output goes. */
+  /** Tries a link as a result file, as a result file's parent directory, and as the stdout file. */
   @Test
   void noLinkBringsAnotherUsersFileOrRoots() throws IOException {
     Path roots = Files.writeString(mosey.folder().resolve("of-root"), "root's");
@@ -202,7 +202,7 @@ class RunAsIT {
     String jar = mosey.programs().resolve("../share/examples/mosey-examples.jar").toString();
     String submit = "mosq submit --jar " + jar + " --class dev.mosey.examples.Queens -- 18";
     String job = printed(ANN, submit).strip();
-    mosey.await("its worker", () -> state(job), "running"::equals);
+    mosey.await("the job's worker to run", () -> state(job), "running"::equals);
     assertThat(mosey.run("pgrep", "-u", ANN, "-f", "Worker").ok().out()).isNotBlank();
     printed(ANN, "mosq cancel " + job);
   }
@@ -229,10 +229,10 @@ class RunAsIT {
   @Test
   void whatRunsBesideAJobIsItsUserInItsPlace() {
     String job = printed(ANN, "mosq submit -- sh -c 'export WORD=x; exec sleep 300'").strip();
-    mosey.await("it runs", () -> state(job), "running"::equals);
+    mosey.await("the job to run", () -> state(job), "running"::equals);
     assertThat(printed(ANN, "mosq exec " + job + " -- sh -c 'id -un; pwd'"))
         .isEqualTo(ANN + "\n" + home(ANN) + "\n");
-    // The end of its input may come after its own; that does not change its status.
+    // EOF on stdin may arrive after the command has exited, which must not change the exit status.
     printed(ANN, "for i in $(seq 30); do mosq exec " + job + " -- true </dev/null || exit; done");
     printed(ANN, "mosq cancel " + job);
   }
@@ -241,7 +241,10 @@ class RunAsIT {
   void whatTellsOfAnEndRunsAsItsUser() {
     printed(ANN, "mosq submit --wait --notify 'id -un >told; env >>told' -- true");
     awaitFile(home(ANN).resolve("told"));
-    mosey.await("its word", () -> printed(ANN, "cat told"), said -> said.contains("MOSEY_STATE"));
+    mosey.await(
+        "the notify command's output",
+        () -> printed(ANN, "cat told"),
+        said -> said.contains("MOSEY_STATE"));
     assertThat(printed(ANN, "cat told")).startsWith(ANN + "\n").doesNotContain("MOSD_", "KEY_DIR");
   }
 

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The published schemas of what tools print with {@code -o json}. */
+/**
+ * Loads the published schemas for the tools' {@code -o json} output and validates values against
+ * them.
+ */
 final class Schemas {
   private final Path directory;
   private final JsonSchemaFactory factory =
@@ -25,7 +28,9 @@ final class Schemas {
     this.directory = directory;
   }
 
-  /** Which files a command's value is one of, by the command: {@code mosq list}. */
+  /**
+   * Maps each command, such as {@code mosq list}, to the schema files that its output may match.
+   */
   Map<String, List<String>> index() throws IOException {
     Map<String, List<String>> commands = new TreeMap<>();
     json("index.json")
@@ -38,17 +43,20 @@ final class Schemas {
     return commands;
   }
 
-  /** One of the files, as it is. */
+  /** Reads a file from the schema directory as plain JSON. */
   JsonNode json(String file) throws IOException {
     return Json.MAPPER.readTree(directory.resolve(file).toFile());
   }
 
-  /** What is wrong with the value by this file; empty when nothing is. */
+  /**
+   * Returns the value's violations of the schema in the file, or an empty list if the value is
+   * valid.
+   */
   List<String> faults(String file, JsonNode value) {
     return schema(file).validate(value).stream().map(ValidationMessage::getMessage).toList();
   }
 
-  /** The same by a schema at hand, with all that it refers to in it. */
+  /** Returns the value's violations of a self-contained schema. */
   List<String> faults(JsonNode schema, JsonNode value) {
     return factory.getSchema(schema).validate(value).stream()
         .map(ValidationMessage::getMessage)

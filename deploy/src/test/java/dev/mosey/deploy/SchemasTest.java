@@ -29,7 +29,9 @@ class SchemasTest {
   private static final Path DIRECTORY = ROOT.resolve("deploy/src/dist/share/schema");
   private static final Path GOLDEN = ROOT.resolve("protocol/src/test/resources/golden/api");
 
-  /** They print what their program prints. */
+  /**
+   * Commands without a schema, because they pass through the output of the program that they run.
+   */
   private static final Set<String> PROGRAMS =
       Set.of("mosrun", "mosenv", "mosqueue", "native", "mosq exec");
 
@@ -58,7 +60,7 @@ class SchemasTest {
     for (String field : fields) {
       ObjectNode other = whole.deepCopy();
       other.putArray(field).add(true);
-      assertThat(schemas.faults(file, other)).as("%s of another type", field).isNotEmpty();
+      assertThat(schemas.faults(file, other)).as("%s with the wrong type", field).isNotEmpty();
     }
     assertThat(schema.path("required")).isNotEmpty();
     for (JsonNode required : schema.path("required")) {
@@ -71,7 +73,7 @@ class SchemasTest {
     assertThat(schemas.faults(file, later)).isEmpty();
   }
 
-  /** The command itself takes minutes. */
+  /** Builds the value directly, because the command takes minutes. */
   @Test
   void theSimulatedAgesOfGossipFitTheirSchema() {
     Ages ages = new Ages(3.9, 9.2);
@@ -113,8 +115,10 @@ class SchemasTest {
     for (String field : fields) {
       JsonNode other = whole.deepCopy();
       ((ObjectNode) other.at(part)).putArray(field).addArray().addArray();
-      assertThat(schemas.faults("submit.json", other)).as("lists as %s", field).isNotEmpty();
-      assertThat(isReadByTheGateway(other)).as("lists as %s", field).isFalse();
+      assertThat(schemas.faults("submit.json", other))
+          .as("%s set to nested arrays", field)
+          .isNotEmpty();
+      assertThat(isReadByTheGateway(other)).as("%s set to nested arrays", field).isFalse();
     }
   }
 

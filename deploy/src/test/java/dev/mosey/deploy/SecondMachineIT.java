@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * A second machine joins by the one line that {@code moskey invite} prints. Its user has other
- * directories, so no key but the one in the line.
+ * Joins a second machine with the command that {@code moskey invite} prints. The second
+ * installation has its own directories, so the invitation is its only source of the key.
  */
 class SecondMachineIT {
   private static Optional<String> address() throws SocketException {
@@ -29,7 +29,7 @@ class SecondMachineIT {
   @Test
   void theLineOfMoskeyInviteBringsKeyAndSeedsAndWorkFlowsThere() throws SocketException {
     Optional<String> host = address();
-    assumeTrue(host.isPresent(), "this machine has no address that others reach");
+    assumeTrue(host.isPresent(), "this machine has no external IPv4 address");
     try (Installation first = new Installation();
         Installation second = new Installation()) {
       first.run("mosixd", "start", "--name", "alpha", "--slots", "2").ok();
@@ -39,7 +39,8 @@ class SecondMachineIT {
           "the first job",
           () -> first.json("mosq", "show", running).path("state").asText(),
           "running"::equals);
-      // Nobody but this machine reached it: the invitation opens it, and what runs there runs on.
+      // The node listens on loopback only. Inviting makes it listen on the network without
+      // interrupting running jobs.
       String line = first.run("moskey", "invite").ok().line();
       assertThat(line).startsWith("moskey join mosey1-").doesNotContain("\n");
       assertThat(second.run("mosctl", "status").status()).isNotZero();
@@ -64,7 +65,10 @@ class SecondMachineIT {
     }
   }
 
-  /** Said on one machine, in force on the other as well, and the old invitation is void. */
+  /**
+   * Rotates the key on one machine, and checks that both use the new key and that the old
+   * invitation is rejected.
+   */
   private static void theKeyIsChangedOnBoth(
       Installation first, Installation second, String[] invitation) {
     String old = first.run("moskey", "show", "-o", "quiet").ok().line();

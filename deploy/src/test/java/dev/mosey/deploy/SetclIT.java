@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes with one slot each: alpha is the cluster main, beta and gamma are bio. */
+/**
+ * Tests partner clusters on three single-slot nodes: alpha forms the cluster "main", and beta and
+ * gamma form "bio".
+ */
 class SetclIT {
   private static final int STEPS = 300;
   private static Installation mosey;
@@ -29,7 +32,7 @@ class SetclIT {
     counting = Files.writeString(mosey.folder().resolve("counting.sh"), Installation.COUNTING);
     mosey.run("mosixd", "start", "--local", "3", "--slots", "1").ok();
     mosey.await(
-        "three nodes that take guests",
+        "three nodes to accept guests",
         () -> mosey.json("mosctl", "status").path("items").toString(),
         nodes -> nodes.split("\"mode\":\"open\"").length == 4);
   }
@@ -44,10 +47,11 @@ class SetclIT {
     mosey.run("moskillall");
     at("beta", "setcl", "main", "-off");
     mosey.run("setcl", "bio", "-off");
-    mosey.await("one pool", () -> clusters("gamma"), List.of("main")::equals);
+    mosey.await(
+        "only the main cluster to remain", () -> clusters("gamma"), List.of("main")::equals);
   }
 
-  /** Runs a command that asks that node. */
+  /** Runs a command against the given node. */
   private static Said at(String node, String command, String... more) {
     List<String> words = new ArrayList<>(List.of(command, "--node", mosey.url(node)));
     words.addAll(List.of(more));
@@ -68,10 +72,10 @@ class SetclIT {
     return mosey.json("mosq", "show", id).path("host").asText();
   }
 
-  /** Waits until each node knows what was said. */
+  /** Waits until every node lists exactly these clusters. */
   private static void all(String... names) {
     for (String node : List.of("alpha", "beta", "gamma")) {
-      mosey.await(node + " to know", () -> clusters(node), List.of(names)::equals);
+      mosey.await(node + " to list the clusters", () -> clusters(node), List.of(names)::equals);
     }
   }
 
@@ -82,7 +86,7 @@ class SetclIT {
     all("main", "bio");
     at("beta", "setcl", "main", "--priority", "60").ok();
     mosey.await(
-        "what bio says of main to be known",
+        "bio's priority for main to propagate",
         () -> mosey.run("setcl", "-o", "json").out(),
         said -> said.contains("\"their_priority\":60"));
 
@@ -93,14 +97,14 @@ class SetclIT {
       String[] command = {"--", "sh", counting.toString(), "" + STEPS, until.toString()};
       String id = at("alpha", "mosq", with(command, "submit", "--move", move)).ok().line();
       guests.add(id);
-      mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+      mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
       hosts.add(host(id));
     }
     assertThat(hosts).containsExactly("alpha", "beta", "gamma");
 
     String holds = "until [ -e until ]; do sleep 0.05; done";
     String owners = at("beta", "mosq", "submit", "--", "sh", "-c", holds).ok().line();
-    mosey.await("the owners' work to run", () -> mosey.state(owners), "running"::equals);
+    mosey.await("the owner's job to run", () -> mosey.state(owners), "running"::equals);
     assertThat(host(owners)).isIn("beta", "gamma");
     assertThat(guests.stream().map(mosey::state)).doesNotContain("done");
     mosey.await(
@@ -130,13 +134,13 @@ class SetclIT {
     all("main", "bio");
     at("gamma", "setcl", "main", "--no-come").ok();
     mosey.await(
-        "alpha to know that it may not",
+        "alpha to learn that bio refuses its jobs",
         () -> at("alpha", "setcl", "-o", "json").out(),
         said -> said.contains("\"goes\":false"));
     String[] holds = {"--", "sh", "-c", "until [ -e refused ]; do sleep 0.05; done; sleep 0.5"};
     String id =
         at("alpha", "mosq", with(holds, "submit", "-a", "1-3", "--move", "restart")).ok().line();
-    mosey.await("the first to run", () -> mosey.state(id + ".1"), "running"::equals);
+    mosey.await("the first task to run", () -> mosey.state(id + ".1"), "running"::equals);
     assertThat(mosey.run("mosq", "why", id + ".3", "beta").ok().out())
         .contains("cluster bio does not accept jobs from cluster main");
     refused("cluster bio does not accept jobs from cluster main", "migrate", id + ".1", "beta");
@@ -145,7 +149,7 @@ class SetclIT {
     for (int task = 1; task <= 3; task++) {
       assertThat(host(id + "." + task)).isEqualTo("alpha");
     }
-    // The other way round nobody forbids it.
+    // The opposite direction is still allowed.
     String meets = Installation.untilHostsHaveOne(3);
     String theirs = at("beta", "mosq", "submit", "-a", "1-6", "--", "sh", "-c", meets).ok().line();
     mosey.run("mosq", "wait", theirs).ok();

@@ -28,16 +28,16 @@ import org.openqa.selenium.Keys;
 import org.openqa.selenium.chrome.ChromeDriver;
 
 /**
- * What one can't do to another or to the daemon where several people share a cluster: each line of
- * the list in docs/sharing.md, tried by a second user of this machine. Needs root, as the daemon
+ * Checks that users of a shared cluster cannot interfere with each other or with the daemon. A
+ * second local user attempts each item of the list in docs/sharing.md. Needs root, as the daemon
  * does.
  */
 @ResourceLock(Installation.USERS)
 class SharingIT {
-  /** Whose the jobs are, and the machine. */
+  /** The owner of the running job and of the machine. */
   private static final String ANN = "mosey-test-a";
 
-  /** Who tries. */
+  /** The user who attempts the forbidden operations. */
   private static final String BOB = "mosey-test-b";
 
   private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -78,7 +78,7 @@ class SharingIT {
     }
   }
 
-  /** Runs a command as this user, who has no key, in a login of their own. */
+  /** Runs a command as the given user, in a clean login environment without the cluster key. */
   private static Said as(String user, String... command) {
     Path home = mosey.folder().resolve(user);
     List<String> words =
@@ -205,7 +205,7 @@ class SharingIT {
     refused("only administrators", "mosq", "cngpri", "0", own);
     as(BOB, "mosq", "cngpri", "60", own).ok();
     as(BOB, "mosq", "cancel", own).ok();
-    // The key by which a repeated submit is known again is each one's own.
+    // Idempotency keys are scoped per user.
     String body = "{\"command\":[\"true\"],\"cwd\":\"/\"}";
     for (String user : List.of(BOB, ANN)) {
       Answer taken = ask(token(user), "POST", "/mosey/v1/jobs", body, "Idempotency-Key", "same");
@@ -269,7 +269,7 @@ class SharingIT {
     Path keys = Path.of(mosey.environment().get("MOSEY_KEY_DIR"));
     List<Path> secrets =
         new ArrayList<>(List.of(keys.resolve("token"), keys.resolve("cluster.pem")));
-    mosey.run("mosq", "cancel", "nowhere.1"); // so that there is a line of the audit log
+    mosey.run("mosq", "cancel", "nowhere.1"); // creates an audit log entry
     Path data = Path.of(mosey.environment().get("XDG_STATE_HOME"), "mosey", node);
     try (Stream<Path> files = Installation.filesBelow(data)) {
       files.forEach(secrets::add);
@@ -300,7 +300,7 @@ class SharingIT {
         Thread.ofPlatform().start(() -> as(BOB, "python3", "-c", listen, socket, own.toString()));
     mosey.await("connections", () -> Files.exists(Path.of(own + ".ready")), ready -> ready);
     assertThat(token(ANN)).startsWith("mosey-user.");
-    // Whoever is sent to a socket that is not root's tells it nothing.
+    // A client sends nothing to a login socket that root does not own.
     Said lured = as(ANN, "env", "MOSEY_LOGIN=" + own, "mosq", "list");
     assertThat(lured.err()).contains(", not to root");
     assertThat(lured.status()).isEqualTo(1);
@@ -323,7 +323,7 @@ class SharingIT {
         page.executeScript("location.hash = arguments[0]", "#/job/" + job);
         String seen =
             mosey.await(
-                "its page",
+                "the job's page",
                 () -> String.valueOf(page.executeScript(all)),
                 text -> text.contains("running"));
         assertThat(seen.contains("Cancel")).as(user + " sees " + seen).isEqualTo(user.equals(ANN));

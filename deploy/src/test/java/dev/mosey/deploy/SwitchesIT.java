@@ -15,9 +15,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What parts a node from the others for a while, or for good. */
+/**
+ * Tests taking a node out of service temporarily or permanently: isolation, retirement and
+ * automatic exclusion.
+ */
 class SwitchesIT {
-  /** Runs until its file is there; asked by SIGTERM it exits with 85, to go on elsewhere. */
+  /**
+   * A script that runs until the file $1 exists. On SIGTERM it exits with 85, so that it can resume
+   * on another node.
+   */
   private static final String PATIENT =
       """
       trap 'exit 85' TERM
@@ -43,7 +49,7 @@ class SwitchesIT {
   void start() {
     mosey.run("mosixd", "start", "--local", "3", "--slots", "2").ok();
     mosey.await(
-        "three nodes that take guests",
+        "three nodes to accept guests",
         () -> {
           mosey.run("mosctl", "noblock", "alpha", "beta", "gamma");
           return mosey.json("mosctl", "status").path("items").toString();
@@ -71,11 +77,14 @@ class SwitchesIT {
     return hosts;
   }
 
-  /** A patient job of that home, which runs on that host. */
+  /**
+   * Submits the waiting script to {@code home}, and migrates the job to {@code host} if it started
+   * elsewhere.
+   */
   private static String patient(String home, String host, Path until) {
     String id =
         submit(home, "--lock", "--move", "checkpoint", "--", "sh", "" + patient, "" + until);
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     if (!host(id).equals(host)) {
       mosey.run("migrate", id, host).ok();
     }
@@ -92,7 +101,7 @@ class SwitchesIT {
     assertThat(host(own)).isEqualTo("beta");
     assertThat(host(guest)).isIn("alpha", "gamma");
     mosey.await(
-        "all to know it",
+        "beta to be reported as isolated",
         () -> mosey.run("mosctl", "status").out(),
         table -> table.contains("isolated"));
     String[] short8 = {"-a", "1-8", "--", "sleep", "0.2"};
@@ -122,7 +131,7 @@ class SwitchesIT {
     assertThat(early.status()).isEqualTo(1);
     assertThat(early.err()).contains("still on gamma: " + own);
     mosey.await(
-        "gamma to be known as draining",
+        "gamma to be reported as draining",
         () -> mosey.json("mosctl", "status", "gamma").at("/items/0/mode").asText(),
         "draining"::equals);
     Files.writeString(until, "");
@@ -142,7 +151,7 @@ class SwitchesIT {
     String why =
         mosey
             .await(
-                "alpha to leave gamma out",
+                "alpha to exclude gamma",
                 () -> mosey.json("mosctl", "--node", mosey.url("alpha"), "status", "gamma"),
                 status -> !status.at("/items/0/left_out").asText("").isEmpty())
             .at("/items/0/left_out")
@@ -152,7 +161,9 @@ class SwitchesIT {
         .contains("tasks in a row failed immediately on this node", "exited with status 1");
     assertThat(mosey.run("mosq", "wait", id).status()).isEqualTo(1);
     long failed = mosey.json("mosq", "show", id).at("/tasks/failed").asLong();
-    assertThat(failed).as("a host that fails quickly must not take all").isBetween(5L, 20L);
+    assertThat(failed)
+        .as("a host that fails quickly must not consume the whole array")
+        .isBetween(5L, 20L);
     String[] well = {"-a", "1-12", "--", "sleep", "0.2"};
     assertThat(hosts(submit("alpha", well), 12)).containsExactly("alpha", "beta");
     mosey.run("mosctl", "noblock", "gamma").ok();

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The units in the distribution's {@code share/systemd}: no service manager runs here, so what they
- * say is done by hand.
+ * Tests the units in the distribution's {@code share/systemd}. No service manager runs here, so the
+ * tests run the units' commands directly.
  */
 class SystemdIT {
   private static final String SYSTEM = "mosd.service";
@@ -67,7 +67,7 @@ class SystemdIT {
         String[] parts = setting.split("=", 2);
         builder.environment().put(parts[0], parts[1].replace("/var/lib", mosey.folder() + "/lib"));
       }
-      // What the administrator would write to /etc/default/mosd.
+      // The settings that an administrator would put in /etc/default/mosd.
       builder.environment().putAll(java.util.Map.of("MOSD_PORT", "0", "MOSD_HTTP_PORT", "0"));
       Path key = Path.of(builder.environment().get("MOSEY_KEY_DIR"));
       mosey.environment().put("MOSEY_KEY_DIR", key.toString());
@@ -80,12 +80,12 @@ class SystemdIT {
               .run("mosq", "submit", "--move", "checkpoint", "--", "sh", script.toString())
               .ok()
               .line();
-      mosey.await("it to run", () -> mosey.run("mosq", "logs", id).out(), "begun\n"::equals);
+      mosey.await("the job to run", () -> mosey.run("mosq", "logs", id).out(), "begun\n"::equals);
       String[] reload = here(mosey, value(unit, "ExecReload")).split(" ");
       mosey.run(reload).ok();
       assertThat(node.inputReader().readLine()).contains(" is up in a cluster of 1, http://");
       assertThat(mosey.json("mosq", "show", id).path("restarts").asInt()).isZero();
-      // A stop that comes while one daemon gives way to the other is the other's.
+      // A stop signal that arrives during the handover must be handled by the new daemon.
       mosey.run("sh", "-c", String.join(" ", reload) + " && kill -TERM " + node.pid()).ok();
       long patience = Long.parseLong(value(unit, "TimeoutStopSec"));
       assertThat(node.waitFor(patience, TimeUnit.SECONDS)).isTrue();
@@ -95,7 +95,7 @@ class SystemdIT {
     }
   }
 
-  /** The line with the places of this machine. */
+  /** Adapts the paths and the user in a unit file line to the test installation. */
   private static String here(Installation mosey, String line) {
     return line.replaceFirst("(%h/.local/lib|/opt)/mosey/bin", mosey.programs().toString())
         .replace("User=mosey", "User=root");

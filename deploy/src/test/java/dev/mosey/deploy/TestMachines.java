@@ -65,7 +65,7 @@ final class TestMachines implements AutoCloseable {
     return shared;
   }
 
-  /** Writes a CRIU that fails a restore on the node named in the file {@code fails-at}. */
+  /** Writes a CRIU wrapper that fails restores on the node named in the file {@code fails-at}. */
   private Path criuWrapper() throws IOException {
     String bundled = "lib/node/native/criu/criu";
     boolean isBundled = Files.exists(outside.programs().resolveSibling(bundled));
@@ -113,7 +113,7 @@ final class TestMachines implements AutoCloseable {
     return machines.give(Files.createTempDirectory(folder, "job-"));
   }
 
-  /** Returns where the test finds a file of a machine's home directory. */
+  /** Returns the path at which the test can access a file in a machine's home directory. */
   Path inHome(String machine, String file) {
     return machines.file(machine, SeparateMachines.HOME.resolve(file));
   }

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three nodes on one machine, driven by the commands a user types: sharing, moving, losing a node,
- * draining one.
+ * Tests three nodes on one machine through the command-line tools: load sharing, migration, node
+ * loss and draining.
  */
 class ThreeNodesIT {
   private static Installation mosey;
@@ -34,12 +34,12 @@ class ThreeNodesIT {
     mosey.close();
   }
 
-  /** Starts those that the test before has killed, and waits until all are members. */
+  /** Restarts any nodes that the previous test killed, and waits until all three are members. */
   @BeforeEach
   void start() {
     mosey.run("mosixd", "start", "--local", "3", "--slots", "2").ok();
     mosey.await(
-        "three nodes that take guests",
+        "three nodes to accept guests",
         () -> {
           mosey.run("mosctl", "noblock", "alpha", "beta", "gamma");
           return mosey.json("mosctl", "status").path("items").toString();
@@ -90,7 +90,7 @@ class ThreeNodesIT {
       "mosq", "submit", "--move", "checkpoint", "--", "sh", counting.toString(), "200", until
     };
     String id = mosey.run(submit).ok().line();
-    mosey.await("it to run", () -> mosey.state(id), "running"::equals);
+    mosey.await("the job to run", () -> mosey.state(id), "running"::equals);
     for (String target : new String[] {"beta", "gamma", "alpha"}) {
       if (!mosey.json("mosq", "show", id).path("host").asText().equals(target)) {
         assertThat(mosey.run("migrate", id, target).ok().out()).contains(target).contains("ms");
@@ -112,13 +112,13 @@ class ThreeNodesIT {
     String alpha = mosey.url("alpha");
     JsonNode list =
         mosey.await(
-            "beta to be missed",
+            "beta to be reported as unreachable",
             () -> mosey.json("mosq", "--node", alpha, "list"),
             l -> l.path("incomplete").toString().contains("beta"));
     assertThat(list.path("items").toString()).doesNotContain(id);
     mosey.run("mosixd", "start", "--local", "3").ok();
     mosey.await(
-        "beta's books to be read again",
+        "beta's job records to be readable again",
         () -> mosey.run("mosq", "--node", alpha, "show", id).status(),
         s -> s == 0);
   }
@@ -155,8 +155,8 @@ class ThreeNodesIT {
       script
     };
     String waits = mosey.run(submit).ok().line();
-    mosey.await("it to run", () -> mosey.state(waits), "running"::equals);
-    Files.move(from, mosey.folder().resolve("gone")); // with what is finished already
+    mosey.await("the job to run", () -> mosey.state(waits), "running"::equals);
+    Files.move(from, mosey.folder().resolve("gone")); // along with any results already delivered
     Path go = Files.createFile(Path.of(told + ".go"));
     Said missed = mosey.run("mosq", "wait", waits);
     assertThat(missed.status()).isEqualTo(125);
@@ -168,14 +168,15 @@ class ThreeNodesIT {
     Files.delete(go);
     Files.createDirectory(from);
     String id = mosey.run(submit).ok().line();
-    mosey.await("what is finished", () -> read(from.resolve("out.txt")), "HELLO\n"::equals);
-    mosey.await("it to run on", () -> mosey.state(id), "running"::equals);
+    mosey.await(
+        "the completed result file", () -> read(from.resolve("out.txt")), "HELLO\n"::equals);
+    mosey.await("the job to keep running", () -> mosey.state(id), "running"::equals);
     Files.createFile(go);
     mosey.run("mosq", "wait", id).ok();
     assertThat(from.resolve("out.txt")).hasContent("HELLO");
     assertThat(from.resolve("plots.txt")).content().doesNotContain(from.toString());
     String both = waits + " 125\n" + id + " 0\n";
-    mosey.await("both to be told of", () -> read(told), both::equals);
+    mosey.await("both notifications", () -> read(told), both::equals);
   }
 
   private static String read(Path file) {
@@ -208,7 +209,7 @@ class ThreeNodesIT {
             .ok()
             .line();
     mosey.await(
-        "both to run",
+        "both tasks to run",
         () -> mosey.json("mosq", "show", id).path("tasks").path("running").asInt(),
         n -> n == 2);
     mosey.run("mosctl", "drain", "gamma").ok();

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The operator's table of the tunes is that of the program. */
+/** Checks that the table of tunes in docs/balancing.md matches the code. */
 class TunesTableTest {
   private static String row(Tune tune) {
     return "| `%s` | %s | %s | %s | %s |"

@@ -21,25 +21,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A cluster of the version before becomes one of this version, one node after the other and under
- * load: messages, journals, and what one daemon leaves to the next are those of both. What each of
- * them must go on to understand is held by files in the source tree: see {@code GoldenTest}, {@code
- * BooksSerializerTest}, {@code LeftToTheNextTest}, {@code FramesTest} and {@link ReleasedDataIT}.
+ * Performs a rolling upgrade under load from the previous release to this version, so messages,
+ * journals and handover state must be compatible between the two. Files in the source tree pin
+ * these formats: see {@code GoldenTest}, {@code BooksSerializerTest}, {@code LeftToTheNextTest},
+ * {@code FramesTest} and {@link ReleasedDataIT}.
  */
 @Tag("long")
 class UpgradeIT {
   /**
-   * The version that was released last. Whatever is changed must get along with it. Commands run on
-   * only where both speak the same protocol of the keeper.
+   * The commit of the last release, with which every change must stay compatible. Running commands
+   * survive an upgrade only if both versions use the same keeper protocol.
    */
   private static final String BEFORE = "7d0e033";
 
   private static final List<String> NODES = List.of("alpha", "beta", "gamma");
 
-  /** Says which process it is, and stays until its file is there. */
+  /** A script that prints its PID, waits until the file $0 exists, and prints its PID again. */
   private static final String STAYS = "echo $$; until [ -e $0 ]; do sleep 0.1; done; echo $$";
 
-  /** The same; asked by SIGTERM it goes on elsewhere. */
+  /**
+   * A script that waits until the file $0 exists. On SIGTERM it exits with 85, so that it can
+   * resume on another node.
+   */
   private static final String LEAVES = "trap 'exit 85' TERM; until [ -e $0 ]; do sleep 0.1; done";
 
   private final Installation mosey = new Installation();
@@ -70,7 +73,7 @@ class UpgradeIT {
     mosey.close();
   }
 
-  /** How the process was started that has been this node's since the beginning. */
+  /** Returns the current command line of the node's original daemon PID. */
   private String program(String node) {
     try {
       return Files.readString(Path.of("/proc", "" + daemons.get(node), "cmdline"));
@@ -116,9 +119,10 @@ class UpgradeIT {
 
     for (String node : NODES) {
       mosey.run("mosctl", "restart", node).ok();
-      mosey.await(node + " to be this version", () -> program(node), it -> !it.contains("before"));
+      mosey.await(
+          node + " to run the current version", () -> program(node), it -> !it.contains("before"));
       awaitThree();
-      // Between old and new, and the reverse.
+      // Cover old homes with new hosts, and new homes with old hosts.
       for (String home : NODES) {
         for (String host : NODES) {
           String hello = submit(home, "--on", host, "--wait", "--", "echo", home, host);

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * The options of {@code mosq submit} and the verbs about jobs do what their help says: on one node
- * with one slot, so that it shows what is before what.
+ * Checks that the options of {@code mosq submit} and the job subcommands behave as documented. The
+ * single node has one slot, which makes the start order observable.
  */
 class VerbsIT {
   private static final long LIST_MILLIS_MOST = 200;
@@ -34,7 +34,7 @@ class VerbsIT {
     mosey.run("mosixd", "start").ok();
   }
 
-  /** What a failed test leaves would keep the one slot from all that follow. */
+  /** A job left by a failed test would occupy the only slot and block the remaining tests. */
   @AfterEach
   void cancel() {
     mosey.run("mosq", "cancel", "all");
@@ -59,7 +59,7 @@ class VerbsIT {
     mosey.await(id + " to be " + state, () -> mosey.state(id), state::equals);
   }
 
-  /** Ends a program that waits for this file. */
+  /** Creates the file that a test program waits or checks for. */
   private static void let(String file) throws IOException {
     Files.createFile(mosey.folder().resolve(file));
   }
@@ -81,7 +81,7 @@ class VerbsIT {
     awaitState(id, "running");
     String look = "[ \"${PWD##*/}\" = hung ] || exit 9; echo $COLOUR; >on; exit 7";
     mosey.await(
-        "it to be in its directory",
+        "the job to enter its directory",
         () -> mosey.run("mosq", "exec", "last", "--", "sh", "-c", look),
         said -> said.status() == 7 && said.out().equals("red\n"));
     assertThat(mosey.run("mosq", "wait", id).status()).isZero();
@@ -141,9 +141,9 @@ class VerbsIT {
     String line = "echo $MOSEY_INCARNATION >>begun; until [ -e go ]; do sleep 0.1; done";
     String id = submit("--", "sh", "-c", line);
     Path begun = mosey.folder().resolve("begun");
-    mosey.await("its first start", () -> Files.exists(begun), is -> is);
+    mosey.await("the first attempt", () -> Files.exists(begun), is -> is);
     mosey.run("mosq", "retry", id, "--running").ok();
-    mosey.await("its second start", () -> begun.toFile().length(), size -> size == 4);
+    mosey.await("the second attempt", () -> begun.toFile().length(), size -> size == 4);
     let("go");
     mosey.run("mosq", "wait", id).ok();
     assertThat(begun).hasContent("1\n2");
@@ -181,7 +181,7 @@ class VerbsIT {
     awaitState(first, "running");
     List<String> ids = new ArrayList<>();
     for (String name : List.of("one", "two", "three", "four", "five")) {
-      // What asks for memory stays in the queue, however soon the slot may be free.
+      // A job that requests memory is never prefetched, so it stays in the queue.
       ids.add(submit("-m", "50M", "--", "sh", "-c", "echo " + name + " >>order"));
     }
     mosey.run("mosq", "advance", ids.get(3)).ok();
@@ -198,7 +198,10 @@ class VerbsIT {
     assertThat(mosey.folder().resolve("order")).hasContent("five\nthree\nfour\ntwo\none");
   }
 
-  /** Counts until there is a certain file; asked by SIGTERM it saves and exits with 85. */
+  /**
+   * A script that counts until the file "counted" exists. On SIGTERM it writes a checkpoint and
+   * exits with 85.
+   */
   private static final String COUNTING =
       """
       echo $$ >pid; i=0
@@ -207,7 +210,9 @@ class VerbsIT {
       until [ -e counted ]; do echo $((i=i+1)); sleep 0.02; done
       """;
 
-  /** The process of the program that runs or ran last: its state as ps has it, or nothing. */
+  /**
+   * Returns the ps state of the most recently started program, or an empty string if it has exited.
+   */
   private static String process() {
     return shell("ps -o stat= -p $(cat pid)").line();
   }
@@ -238,9 +243,9 @@ class VerbsIT {
 
   @Test
   void whatCantBePackedStandsStillWhereItIs() {
-    // One process: a shell may stop in the middle of a fork.
+    // Use a single process, because a shell could be stopped in the middle of a fork.
     String id = submit("--", "sh", "-c", "echo $$ >pid; exec sleep 600");
-    mosey.await("its process", VerbsIT::process, state -> state.startsWith("S"));
+    mosey.await("the job's process", VerbsIT::process, state -> state.startsWith("S"));
     for (String verb : List.of("checkpoint", "chkstop", "chkexit")) {
       assertThat(mosey.run("migrate", id, verb).status()).as(verb).isEqualTo(1);
     }
@@ -261,11 +266,11 @@ class VerbsIT {
     String again = submit("--node-loss", "restart", "--", "sh", "-c", line, "twice");
     mosey.run("mosq", "run", again).ok();
     Path twice = mosey.folder().resolve("twice");
-    mosey.await("both to run", () -> Files.exists(twice), Boolean::booleanValue);
+    mosey.await("both jobs to run", () -> Files.exists(twice), Boolean::booleanValue);
     mosey.kill9(again.substring(0, again.indexOf('.')));
     mosey.run("mosixd", "start").ok();
     awaitState(fails, "lost");
-    mosey.await("it to run again", () -> twice.toFile().length(), length -> length == 2);
+    mosey.await("the job to restart", () -> twice.toFile().length(), length -> length == 2);
     let("mourned");
     mosey.run("mosq", "wait", again).ok();
     assertThat(mosey.folder().resolve("once")).hasSize(1);
@@ -281,7 +286,10 @@ class VerbsIT {
     return Duration.ofNanos(best).toMillis();
   }
 
-  /** No benchmark: only what went wrong altogether takes so long ten times, also on a busy node. */
+  /**
+   * Catches only severe regressions: the best of ten runs meets these limits even on a busy
+   * machine.
+   */
   @Test
   void aListAndAShortProgramTakeNoTimeToSpeakOf() {
     assertThat(bestMillis("mosq", "list")).isLessThan(LIST_MILLIS_MOST);

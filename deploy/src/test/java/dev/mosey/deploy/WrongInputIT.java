@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 /**
- * What is typed wrong, against a node that runs: one line, a hint where one helps, the right exit
- * status; and neither the cluster nor what the tools keep is another one afterwards.
+ * Runs invalid command lines against a live node. Each must print a one-line error, with a hint
+ * where useful, exit with the right status, and leave the cluster and the tools' files unchanged.
  */
 class WrongInputIT {
   private static Installation mosey;
   private static List<String> before;
 
-  /** alpha.1 is held, alpha.2 has ended well, alpha.3 runs. */
+  /** Sets up three jobs: alpha.1 is held, alpha.2 has succeeded, and alpha.3 is running. */
   @BeforeAll
   static void start() throws IOException {
     mosey = new Installation();
@@ -40,15 +40,15 @@ class WrongInputIT {
     mosey.run("mosq", "submit", "--hold", "--", "true").ok();
     mosey.run("mosq", "submit", "--wait", "--", "true").ok();
     mosey.run("mosq", "submit", "--", "sleep", "600").ok();
-    mosey.await("the last to run", () -> mosey.state("alpha.3"), "running"::equals);
+    mosey.await("alpha.3 to run", () -> mosey.state("alpha.3"), "running"::equals);
     before = seen();
   }
 
-  /** Seen once, since it takes four times as long as a line does. */
+  /** Checked only once, because a snapshot takes four times as long as a test case. */
   @AfterAll
   static void nothingHasChanged() {
     try (Installation over = mosey) {
-      assertThat(seen()).as("what is there after all of %s", over.folder()).isEqualTo(before);
+      assertThat(seen()).as("the final state of %s", over.folder()).isEqualTo(before);
     }
   }
 
@@ -66,7 +66,7 @@ class WrongInputIT {
     assertThat(said.out()).isEmpty();
   }
 
-  /** Whatever a command could have changed. */
+  /** Returns a snapshot of all state that a command could have changed. */
   private static List<String> seen() {
     List<String> seen = new ArrayList<>();
     for (JsonNode job : mosey.json("mosq", "listall", "-a").path("items")) {

@@ -19,14 +19,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DocsTest {
-  /** What a cluster answers to those who ask it for candidates, and nobody else. */
+  /**
+   * Shell stubs that answer only the exact queries with which the completion scripts fetch
+   * candidates.
+   */
   private static final String CLUSTER =
       """
       mosq() { [[ "$*" == "listall -a -o quiet --limit 200" ]] && printf '%s\\n' alpha.17 beta.3; }
       mosctl() { [[ "$*" == "status -o quiet" ]] && printf '%s\\n' alpha beta gamma; }
       """;
 
-  /** What a tab makes of what was typed; the same in each shell. */
+  /** Typed input and the expected result of tab completion, which is the same in every shell. */
   private static final String TABS =
       """
       mosq wh -> mosq why
@@ -159,7 +162,7 @@ class DocsTest {
   @Test
   void bashCompletesWithWhatTheClusterHas() throws Exception {
     for (String line : tabs().keySet()) {
-      // Bash makes three words of --option=value.
+      // Bash splits --option=value into three words.
       String[] words = line.split(" |(?<==)|(?==)");
       List<String> offered = completed(words[0], words);
       assertThat(offered).as(line).hasSize(1);
@@ -173,7 +176,7 @@ class DocsTest {
     assumeTrue(isInstalled("zsh"), "zsh is not installed");
     Path home = Files.createDirectory(directory.resolve("zsh"));
     Files.write(home.resolve("lines"), tabs().keySet());
-    // Each prompt takes the next line, presses tab, and keeps what became of it.
+    // Each prompt takes the next line, completes it, and records the result.
     Files.writeString(
         home.resolve(".zshrc"),
         CLUSTER
@@ -196,7 +199,7 @@ class DocsTest {
         "zmodload zsh/zpty; zpty it zsh -o noglobalrcs -i; while zpty -r it seen; do :; done";
     run("env", "ZDOTDIR=" + home, "TERM=xterm", "timeout", "100", "zsh", "-fc", terminal);
     assertThat(Files.readAllLines(home.resolve("completed")))
-        .map(line -> line.replaceFirst("[ ,]$", "")) // for what may follow
+        .map(line -> line.replaceFirst("[ ,]$", "")) // zsh appends a separator
         .containsExactlyElementsOf(tabs().values());
   }
 

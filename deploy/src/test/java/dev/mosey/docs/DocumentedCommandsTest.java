@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever the documents tell to type, the tools understand. */
+/** Checks that the tools can parse every command line in the documentation. */
 class DocumentedCommandsTest {
   private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
   private static final Pattern SPAN = Pattern.compile("`([^`]+)`");
@@ -87,7 +87,7 @@ class DocumentedCommandsTest {
       String text = span.group(1);
       boolean typed = text.indexOf(' ') > 0 && tools.containsKey(words(text).getFirst());
       if (typed) {
-        // In a sentence a command may stand for itself, without what it is about.
+        // Prose may mention a command without its arguments.
         isUnderstood(text, "missing argument ");
       }
     }

@@ -16,7 +16,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each example prints what is right, and the same when it is packed and unpacked on the way. */
+/**
+ * Checks that each example prints the correct result, with and without intermediate checkpoints and
+ * restores.
+ */
 class ExamplesTest {
   private final Path classes =
       Path.of(Queens.class.getProtectionDomain().getCodeSource().getLocation().getPath());
@@ -34,7 +37,8 @@ class ExamplesTest {
     String[] european = plain.lines().toList().get(2).split("\\s+");
     double price = Double.parseDouble(european[1]);
     double error = Double.parseDouble(european[3]);
-    // Black and Scholes: price 100, strike 100, rate 3 %, volatility 20 %, one year.
+    // The Black-Scholes value for spot price 100, strike 100, rate 3 %, volatility 20 % and one
+    // year.
     assertThat(price).isBetween(9.4134 - 4 * error, 9.4134 + 4 * error);
     assertThat(error).isBetween(0.01, 0.1);
   }
@@ -75,7 +79,7 @@ class ExamplesTest {
       if (status.isPresent()) {
         assertThat(status).hasValue(0);
         stepper.close();
-        assertThat(steps).as("steps, so that it could move").isPositive();
+        assertThat(steps).as("steps after which the program could migrate").isPositive();
         return out.printed.toString();
       }
       if (++steps % everySteps == 0) {

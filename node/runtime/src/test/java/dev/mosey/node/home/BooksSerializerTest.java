@@ -50,9 +50,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The golden files are what the first release wrote. They are never written again: whoever changes
- * the format adds files and keeps reading these. To add one, run with {@code
- * -Dmosey.golden.write=true} while it is absent.
+ * Checks serialization against golden files written by earlier releases. Golden files are never
+ * regenerated: a format change adds new files, and the old ones must stay readable. To create a
+ * missing file, run with {@code -Dmosey.golden.write=true}.
  */
 class BooksSerializerTest {
   private static final HostId BETA = new HostId(NodeName.of("beta"), 3);
@@ -93,7 +93,7 @@ class BooksSerializerTest {
         "a.b.C");
   }
 
-  /** One of each. */
+  /** Returns one event of each type in the first release. */
   private static List<BooksEvent> events() {
     List<Run> runs = List.of(new Run(0, 3), Run.of(7));
     return List.of(
@@ -122,7 +122,7 @@ class BooksSerializerTest {
         new BooksEvent.Retried(17, runs, 14));
   }
 
-  /** What came after the first release. */
+  /** Returns the events added after the first release for poison task detection. */
   private static List<BooksEvent> newer() {
     return List.of(
         new BooksEvent.Requeued(17, 2, 3, Proof.LEASE_LAPSED, null, "silent", false, 15, 14, 0),
@@ -130,18 +130,18 @@ class BooksSerializerTest {
         new BooksEvent.Cleared(17, 2, 3, 17));
   }
 
-  /** What came with the second checkpoint. */
+  /** Returns the event added for falling back to the previous checkpoint. */
   private static List<BooksEvent> newest() {
     return List.of(new BooksEvent.ImageLost(17, 2, BLOB, "its checkpoint can't be read", 18));
   }
 
-  /** What came with the rest after a failure. */
+  /** Returns a requeue event with a retry delay. */
   private static List<BooksEvent> rest() {
     return List.of(
         new BooksEvent.Requeued(17, 2, 4, Proof.HOST_WORD, null, "failed", true, 19, 0, 20));
   }
 
-  /** What came with freezing. */
+  /** Returns events with the fields added for freezing. */
   private static List<BooksEvent> frozen() {
     List<Run> runs = List.of(Run.of(2));
     return List.of(
@@ -151,7 +151,7 @@ class BooksSerializerTest {
             17, 2, 5, Proof.HOST_WORD, IMAGE, "frozen", false, 23, 0, 24, FrozenBy.LOAD));
   }
 
-  /** What came with files that travel and with notices. */
+  /** Returns events with the fields added for file staging and completion notifications. */
   private static List<BooksEvent> files() {
     Staging staging = new Staging(BLOB, List.of("*.csv"));
     JobSpec spec =
@@ -163,7 +163,9 @@ class BooksSerializerTest {
         new BooksEvent.Ended(18, one, Outcome.DONE, Exit.code(0), 1, BETA, ends, 26, 27, BLOB));
   }
 
-  /** What came with jobs that begin again while they run, and with more of what Slurm has. */
+  /**
+   * Returns events with the fields added for restarting running jobs and for more Slurm options.
+   */
   private static List<BooksEvent> again() {
     SlurmSpec slurm = new SlurmSpec(12, 30, true, true, "main");
     JobSpec spec = SpecVariants.ofSlurm(TestHome.spec("x"), "/tmp/%j", slurm);
@@ -287,7 +289,7 @@ class BooksSerializerTest {
     assertThat(Books.restore(read.books(), BooksLimits.USUAL).snapshot()).isEqualTo(read.books());
   }
 
-  /** Today's snapshot as a version would have written it that did not know these. */
+  /** Returns the current snapshot as written by a version that lacks the given fields. */
   private Object without(String... fields) throws IOException {
     ObjectMapper cbor = Json.mapper(new CBORFactory());
     JsonNode tree = cbor.readTree(serializer.toBinary(snapshot()));

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who is to be told that a job has ended is told. */
+/** Tests the commands and webhooks that {@code --notify} runs when a job finishes. */
 class CompletionNotifierTest {
   @TempDir Path directory;
   private FakeHost beta;
@@ -33,7 +33,7 @@ class CompletionNotifierTest {
     return new TestHome(directory.resolve("data"));
   }
 
-  /** Submits it, and ends its tasks with these. */
+  /** Submits a job and finishes its tasks with the given exit codes. */
   private JobId ends(TestHome home, String notice, ArraySpec array, int... codes) {
     home.awaitOpen();
     if (beta == null) {
@@ -50,7 +50,7 @@ class CompletionNotifierTest {
     return job;
   }
 
-  /** The job once nobody has to be told of it any more. */
+  /** Waits until the job has no pending notification, then returns its history entry. */
   private static JobView told(TestHome home, JobId job) {
     ProcessId process = job.process(ProcessId.SINGLE);
     ConditionWait.until(
@@ -71,7 +71,7 @@ class CompletionNotifierTest {
       assertThat(log()).containsExactly("alpha.1 alpha.1 failed 3");
       told(home, ends(home, command, ArraySpec.parse("1-3"), 0, 7, 2));
       assertThat(log())
-          .as("of an array once, with the highest status")
+          .as("one notification per array, with the highest exit code")
           .containsExactly("alpha.1 alpha.1 failed 3", "alpha.2 alpha.2 failed 7");
     }
   }

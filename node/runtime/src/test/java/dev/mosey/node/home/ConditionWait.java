@@ -7,15 +7,15 @@ import java.util.function.BooleanSupplier;
 final class ConditionWait {
   private ConditionWait() {}
 
-  /** Returns as soon as it holds; fails after a generous time. */
+  /** Polls until the condition is true, and fails after 20 seconds. */
   static void until(BooleanSupplier condition) {
     long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > deadline) {
-        throw new AssertionError("the condition did not come to hold");
+        throw new AssertionError("timed out waiting for the condition");
       }
       try {
-        // sleeps because it waits for a condition that nobody announces
+        // sleeps because nothing signals the condition, so it must be polled
         Thread.sleep(5);
       } catch (InterruptedException e) {
         throw new AssertionError(e);

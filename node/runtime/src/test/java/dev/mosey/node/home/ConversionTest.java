@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Books that go to a database, and back. */
+/** Tests converting job records from the embedded store to PostgreSQL and back. */
 class ConversionTest {
   private static final int ENDED = 60;
   private static final int WAITING = 20;
@@ -137,7 +137,7 @@ class ConversionTest {
     shared = server.freshSchema(Duration.ofSeconds(30));
     fill();
     convert(true);
-    // As it is when the last step did not take place.
+    // Simulate a conversion that was interrupted before its last step.
     Fixtures.unfinish(directory, shared);
     assertThatThrownBy(() -> Fixtures.openShared(directory, shared))
         .hasMessageContaining("conversion of the job records of alpha is incomplete");

@@ -20,13 +20,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a job names is damaged on the disk of its home: the job can begin nowhere, and ends. */
+/** Tests that a job fails when one of its input blobs is corrupt or missing on the home's disk. */
 class DamagedInputsTest {
   private static final String[] LINES = {"one", "two", "three"};
 
   @TempDir Path directory;
 
-  /** One bit, within the text of a line: what is read is still a list. */
+  /** Flips one bit inside a string, so that the blob still parses as a list. */
   private static void damage(TestHome home, Blob blob) throws IOException {
     Path file = home.store.blobs().path(blob.sha256());
     byte[] bytes = Files.readAllBytes(file);
@@ -44,7 +44,9 @@ class DamagedInputsTest {
     assertThat(ended.cause()).isEqualTo(Cause.INPUT_LOST);
     assertThat(ended.reason()).contains(why);
     assertThat(ended.exit().code()).isEqualTo(125);
-    assertThat(home.find(job).orElseThrow().reason()).as("of the whole").isEqualTo(ended.reason());
+    assertThat(home.find(job).orElseThrow().reason())
+        .as("reason of the job")
+        .isEqualTo(ended.reason());
     ProcessId whole = job.process(ProcessId.SINGLE);
     ConditionWait.until(() -> home.history().knows(whole));
     assertThat(home.history().find(whole).orElseThrow().reason()).isEqualTo(ended.reason());

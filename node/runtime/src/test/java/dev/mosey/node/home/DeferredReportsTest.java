@@ -29,7 +29,10 @@ class DeferredReportsTest {
           admitted::set);
   private long seq;
 
-  /** What goes on of a report that says that it has ended, when it has waited for long enough. */
+  /**
+   * Reports the task's exit, lets the maximum delay elapse, and returns the guest state that was
+   * forwarded.
+   */
   private GuestState reportsTheEnd() {
     GuestState ended = new GuestState.Ended(Exit.code(0), new OutputEnds(5, 0), 1, 2);
     long now = ++seq * 1_000;

@@ -24,9 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * A host as a home sees it: it obeys orders by the rules of the protocol and reports what it holds,
- * but runs nothing. A test says when something ends, moves or is lost. Safe for use by several
- * threads.
+ * A host that applies orders and reports its guests according to the protocol, but runs nothing.
+ * The test decides when a task exits, migrates or is lost. Thread-safe.
  */
 final class FakeHost {
 
@@ -43,7 +42,7 @@ final class FakeHost {
   private long ordersCount;
   private long reports;
 
-  /** Why it starts nothing; null: it starts what it is told to. */
+  /** The code with which every start is rejected, or null to accept starts. */
   volatile RefusalCode refuses;
 
   FakeHost(HostId id, Consumer<WireMessage> toHome, boolean endsAtOnce) {
@@ -56,7 +55,7 @@ final class FakeHost {
     return id;
   }
 
-  /** What the post brings. */
+  /** Handles a message from the home. */
   synchronized void receive(WireMessage message) {
     if (message instanceof Orders orders) {
       ordersCount++;
@@ -141,32 +140,32 @@ final class FakeHost {
     return new GuestState.Ended(exit, OutputEnds.NONE, 1, 2);
   }
 
-  /** Holds a guest of which the home knew before, in this state; does not report it yet. */
+  /** Adds a guest that the home already knows, without sending a report. */
   synchronized void hold(ProcessId process, int incarnation, GuestState state) {
     guests.put(process, Guest.of(process, incarnation, state));
   }
 
-  /** Puts a guest into a state, as if its body had got there; does not report it yet. */
+  /** Sets a guest's state without sending a report. */
   synchronized boolean set(ProcessId process, GuestState state) {
     Guest guest = guests.get(process);
     guests.put(process, new Guest(process, guest.incarnation(), state, 1234, 5678, null));
     return true;
   }
 
-  /** Ends a guest and reports it. */
+  /** Marks a guest as exited and sends a report. */
   synchronized void end(ProcessId process, Exit exit, OutputEnds ends) {
     set(process, new GuestState.Ended(exit, ends, 1, 2));
     report();
   }
 
-  /** Asks to give a guest to another host, and reports it. */
+  /** Sends a report that requests a guest's migration to the target host. */
   synchronized void askToMove(
       ProcessId process, int move, HostId target, Image image, OutputEnds ends) {
     set(process, new GuestState.AsksToMove(move, target, image, ends, "balance", 12.5, 1_000));
     report();
   }
 
-  /** Sends the whole list. */
+  /** Reports all guests to the home. */
   synchronized void report() {
     reports++;
     toHome.accept(new Report(id, reports, books, List.copyOf(guests.values())));
@@ -191,7 +190,7 @@ final class FakeHost {
     return List.copyOf(obeyed);
   }
 
-  /** How many messages with orders have come. */
+  /** Returns the number of {@code Orders} messages received. */
   synchronized long orders() {
     return ordersCount;
   }

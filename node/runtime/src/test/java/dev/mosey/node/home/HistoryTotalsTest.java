@@ -43,7 +43,10 @@ class HistoryTotalsTest {
     store.close();
   }
 
-  /** Of an array the row of the job, with these numbers of tasks by state. */
+  /**
+   * Builds a history row. For the job row of an array, {@code tasks} holds the task counts by
+   * state; otherwise it is null.
+   */
   private static HistoryRow row(
       ProcessId id, String user, State state, long ended, Map<String, Long> tasks) {
     String host = id.job() % 5 == 0 ? null : "host" + id.job() % 3;
@@ -129,7 +132,7 @@ class HistoryTotalsTest {
 
   private static final HomeQuery ALL = query(Set.of(), null, null, null);
 
-  /** Everything, part by part. */
+  /** Reads all pages of totals and merges them. */
   private static Map<Map<String, String>, SumView> sums(
       HistoryTotals sums, HomeQuery query, List<String> keys, List<HistoryRow> unwritten) {
     Map<Map<String, String>, SumView> all = new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));
@@ -156,13 +159,13 @@ class HistoryTotalsTest {
     return text == null ? "-" : text;
   }
 
-  /** Of an array it stands in the rows of its four elements. */
+  /** Returns the expected CPU time. For an array, this is the sum over its four task rows. */
   private static double processorTime(JobView job) {
     double each = ProcessId.parse(job.id()).job() % 7 == 0 ? 0 : 0.5;
     return job.tasks() == null ? each : 4 * each;
   }
 
-  /** The same from the list, as slowly as can be. */
+  /** Computes the expected totals naively from the job listing. */
   private static Map<Map<String, String>, SumView> listed(
       HistoryStore history, HomeQuery query, List<String> keys) {
     Map<Map<String, String>, SumView> all = new TreeMap<>((a, b) -> ("" + a).compareTo("" + b));

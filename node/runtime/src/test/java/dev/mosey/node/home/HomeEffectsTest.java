@@ -60,7 +60,7 @@ class HomeEffectsTest {
     }
   }
 
-  /** Hosts of every version run it: to them it is a job of one task. */
+  /** Each task is sent as a single-task job, so that hosts of every version can run it. */
   @Test
   void tellsEachHostTheCommandOfItsTask() {
     try (TestHome home = new TestHome(directory)) {
@@ -115,7 +115,7 @@ class HomeEffectsTest {
 
       FakeHost gamma = home.host("gamma", 1, false);
       home.placeAt(gamma.id());
-      // A newer session is the host's word that nothing of the session before runs any more.
+      // A report from a newer session proves that no task of the previous session is still running.
       assertThat(home.store.blobs().has(image.blob().sha256())).isTrue();
       ConditionWait.until(
           () -> {
@@ -261,7 +261,10 @@ class HomeEffectsTest {
     }
   }
 
-  /** Who mostly hosts writes hardly any records, and its disk would fill with images. */
+  /**
+   * A node that mostly runs guests writes few records, so its disk would otherwise fill with
+   * images.
+   */
   @Test
   void sweepsAlsoWhereNothingIsWrittenToTheBooks() {
     try (TestHome home = new TestHome(directory, SWEEPS, parts -> parts)) {

@@ -175,7 +175,7 @@ class HomeHistoryTest {
     }
   }
 
-  /** A home whose history takes nothing: it is on a disk that is full. */
+  /** Starts a home whose history writes always fail, as on a full disk. */
   private TestHome stuckHistory(int snapshotRecords) {
     NodeStore full = Fixtures.open(directory.resolve("full"), "books.queue-bytes-max = 1 B");
     return new TestHome(
@@ -241,7 +241,7 @@ class HomeHistoryTest {
           .get()
           .returns("beta", JobView::host);
       assertThat(home.<Boolean>read(view -> view.isOver(job.number())))
-          .as("whoever hangs on it would hear that nobody knows it")
+          .as("a dependency lookup in the history would not find the job yet")
           .isFalse();
     }
   }
@@ -344,7 +344,7 @@ class HomeHistoryTest {
           home.history().find(first, Optional.empty(), id -> Optional.ofNullable(live.get(id)));
 
       assertThat(found).get().returns("failed", JobView::state).returns("ann", JobView::user);
-      // Its host may not have told the home yet that it has begun.
+      // The host may not have reported the second task's start yet.
       ConditionWait.until(
           () -> home.read(view -> view.find(job.number(), 2)).get().state().equals("running"));
       assertThat(home.find(job).get().tasks()).isEqualTo(Map.of("failed", 1L, "running", 1L));

@@ -52,7 +52,7 @@ class HomeMonitoringTest {
       home.journal.hold();
       restartBeta(home);
       ConditionWait.until(() -> home.journal.records.get() > records);
-      home.awaitOpen(); // The answer shows that the home has finished deciding the batch.
+      home.awaitOpen(); // The reply shows that the home has finished processing the batch.
       assertThat(log.lines()).isEmpty();
 
       home.journal.release();

@@ -127,7 +127,8 @@ class HomeOutputTest {
       FakeHost other = gamma;
       ConditionWait.until(() -> other.guests().size() == 1);
     }
-    // The cut itself is undone by going back to the output as it was: here it is simply repeated.
+    // This test does not undo the truncation to simulate the crash; the restarted home simply
+    // repeats it.
     try (TestHome home = new TestHome(directory)) {
       home.awaitOpen();
       ConditionWait.until(() -> home.store.output().state(process, 1).incarnation() == 2);
@@ -182,7 +183,7 @@ class HomeOutputTest {
     }
   }
 
-  /** Nothing is heard of its host for longer than its lease. */
+  /** Advances the clock past the lease and waits until the task is requeued. */
   private static void lapse(TestHome home, ProcessId process) {
     home.placeAt(null);
     home.skewMillis.addAndGet(60_000);
@@ -247,7 +248,7 @@ class HomeOutputTest {
     Path toNew = Files.createSymbolicLink(directory.resolve("to-new"), Path.of("new"));
     try (TestHome home = new TestHome(directory.resolve("data"))) {
       home.awaitOpen();
-      // Looser than that of any daemon.
+      // A more permissive umask than any daemon's.
       Blob env =
           home.store.blobs().put("{\"MOSEY_UMASK\":\"0007\"}".getBytes(StandardCharsets.UTF_8));
       FakeHost beta = home.host("beta", 1, false);
@@ -267,10 +268,11 @@ class HomeOutputTest {
         .isEqualTo("rw-rw----");
   }
 
-  /** The kernel would not follow it for a shell's redirection either. */
+  /** The kernel would not follow such a symlink for a shell redirection either. */
   @Test
   void writesNothingThroughALinkThatSomebodyElseHasPlanted() throws IOException {
-    assumeTrue("root".equals(System.getProperty("user.name")), "only root can give files away");
+    assumeTrue(
+        "root".equals(System.getProperty("user.name")), "changing a file's owner requires root");
     Path mine = Files.writeString(directory.resolve("mine"), "as it was");
     Path forAll = Files.createDirectory(directory.resolve("tmp"));
     Files.setAttribute(forAll, "unix:mode", 01777);

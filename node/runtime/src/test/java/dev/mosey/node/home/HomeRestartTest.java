@@ -54,7 +54,7 @@ class HomeRestartTest {
       System.out.printf("measured: opened in %d ms, CPU %d ms%n", took.toMillis(), cpu);
 
       assertThat(home.read(HomeView::waiting)).isEqualTo(WAITING);
-      // On a busy machine the clock measures the others; the processor's time does not.
+      // On a busy machine, wall-clock time includes other processes' work; CPU time does not.
       assertThat(Math.min(took.toMillis(), cpu)).isLessThan(10_000);
       JobId last = new JobId(TestHome.ALPHA, ENDED_ARRAYS + ENDED_SINGLES + WAITING);
       assertThat(home.find(last)).isPresent();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A home whose books are in a real database. */
+/** Tests a home that stores its job records in a real PostgreSQL database. */
 class HomeSharedStoreTest {
   private static PostgresServer server;
 
@@ -98,7 +98,9 @@ class HomeSharedStoreTest {
     }
   }
 
-  /** As a tool does: with a key, and again with the same one when no answer has come. */
+  /**
+   * Submits jobs like the CLI does, retrying with the same idempotency key until each is accepted.
+   */
   private static Set<JobId> submits(
       TestHome home, String name, AtomicBoolean enough, AtomicInteger answered) {
     Set<JobId> accepted = new HashSet<>();

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** No sync of a home returns for a minute: neither of its records nor of its output. */
+/** Tests a home whose journal and output syncs stall for a minute. */
 class HomeStallTest {
   private static final int STEP_SECONDS = 3;
 

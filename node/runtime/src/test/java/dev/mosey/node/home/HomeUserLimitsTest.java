@@ -14,7 +14,10 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What other homes tell of a user reaches the limit here, and what is here is told. */
+/**
+ * Tests that per-user limits count the usage reported by other homes, and that a home publishes its
+ * local usage.
+ */
 class HomeUserLimitsTest {
   private final BlockingQueue<Home.Queue> seen = new LinkedBlockingQueue<>();
 
@@ -72,7 +75,7 @@ class HomeUserLimitsTest {
   private Home.Queue await(Predicate<Home.Queue> wanted) throws InterruptedException {
     while (true) {
       Home.Queue queue = seen.poll(TestHome.PATIENCE.toSeconds(), TimeUnit.SECONDS);
-      assertThat(queue).as("a queue that is as wanted").isNotNull();
+      assertThat(queue).as("a queue update that matches the condition").isNotNull();
       if (wanted.test(queue)) {
         return queue;
       }

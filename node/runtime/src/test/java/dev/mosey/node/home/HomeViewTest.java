@@ -179,7 +179,7 @@ class HomeViewTest {
       HomeView.Loss loss = home.read(view -> view.loss(guest.number(), -1)).get();
       assertThat(loss.atHome()).isFalse();
       assertThat(loss.restarts()).isTrue();
-      assertThat(loss.seconds()).as("what is left of the lease, and 3 s").isBetween(4.0, 14.0);
+      assertThat(loss.seconds()).as("remaining lease plus 3 s").isBetween(4.0, 14.0);
       assertThat(home.find(guest).get().recoverySeconds()).isEqualTo(13.0);
       assertThat(home.find(atHome).get().recoverySeconds()).isNull();
       loss = home.read(view -> view.loss(atHome.number(), -1)).get();

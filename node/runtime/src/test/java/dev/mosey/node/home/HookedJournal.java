@@ -10,16 +10,16 @@ import org.apache.pekko.persistence.AtomicWrite;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
-/** The real journal, whose answers a test can count, hold back, or turn into failures. */
+/** The real journal, with hooks that let a test count, delay or fail writes. */
 public final class HookedJournal extends StoreJournal {
-  /** What a test asks of it. */
+  /** The controls and counters that the test shares with the journal. */
   static final class Hook extends Setup {
     final AtomicInteger records = new AtomicInteger();
     private final AtomicInteger failures = new AtomicInteger();
     private volatile boolean storesFailed;
     private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
 
-    /** From now on nothing is answered until {@link #release}; it is written all the same. */
+    /** Delays acknowledgements until {@link #release}. Records are still written. */
     void hold() {
       gate = new CompletableFuture<>();
     }
@@ -29,8 +29,8 @@ public final class HookedJournal extends StoreJournal {
     }
 
     /**
-     * The next writes fail; with {@code stored} they are on the disk nevertheless, as after a
-     * time-out.
+     * Fails the next writes. If {@code stored} is true, they still reach the disk, as after a
+     * timeout.
      */
     void fail(int count, boolean stored) {
       storesFailed = stored;
@@ -61,6 +61,6 @@ public final class HookedJournal extends StoreJournal {
   }
 
   private static IOException broken() {
-    return new IOException("the test broke this write");
+    return new IOException("injected write failure");
   }
 }

@@ -79,7 +79,7 @@ class OutputReceiverTest {
     store.close();
   }
 
-  /** The real store, with a disk that a test can fill, and syncs that it can count and hold up. */
+  /** Wraps the real store so that a test can simulate a full disk, and count or block syncs. */
   private OutputStore disturbed(OutputStore real) {
     return (OutputStore)
         Proxy.newProxyInstance(
@@ -156,10 +156,12 @@ class OutputReceiverTest {
     intake.begins(PROCESS, 2, 2, 0);
     write(2, 2, "avy");
     write(2, 2, "avy");
-    ConditionWait.until(() -> refusals.get() == 3); // the cut and both chunks
+    ConditionWait.until(() -> refusals.get() == 3); // the truncation and both chunks
     write(1, 5, " late");
     ConditionWait.until(() -> sent.stream().anyMatch(taken -> taken.refused() != null));
-    assertThat(sent).as("answers go out in order").noneMatch(taken -> taken.incarnation() == 2);
+    assertThat(sent)
+        .as("acknowledgements are sent in order")
+        .noneMatch(taken -> taken.incarnation() == 2);
     full.set(false);
 
     write(2, 2, "avy");
@@ -175,7 +177,7 @@ class OutputReceiverTest {
     ConditionWait.until(() -> syncs.get() == 2);
     syncGate = new CountDownLatch(1);
     write(1, 0, "x".repeat(100));
-    // From here on the writer stands at its sync and makes no room.
+    // The writer is then blocked in its sync and frees no buffer space.
     ConditionWait.until(() -> store.output().state(PROCESS, 1).size() == 100);
     for (int i = 1; i < 30; i++) {
       write(1, i * 100L, "x".repeat(100));
@@ -199,7 +201,7 @@ class OutputReceiverTest {
     ConditionWait.until(() -> sent.size() == 1);
     write(1, 10, "rest");
     ConditionWait.until(() -> sent.size() == 2);
-    assertThat(text()).as("what lies between may still come").isEqualTo("kept ");
+    assertThat(text()).as("the missing bytes may still arrive").isEqualTo("kept ");
     write(1, 10, "rest");
     ConditionWait.until(() -> sent.getLast().upTo() == 14);
     assertThat(text()).isEqualTo("kept \0\0\0\0\0rest");

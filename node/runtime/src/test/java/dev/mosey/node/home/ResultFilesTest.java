@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files that a process leaves behind, on their way from its host to its user. */
+/** Tests the delivery of a task's result files from the host to the submit directory. */
 class ResultFilesTest {
   private static final Staging RESULT = new Staging(null, List.of("result"));
 
@@ -54,7 +54,7 @@ class ResultFilesTest {
     return new GuestState.Ended(Exit.code(0), OutputEnds.NONE, 1, 2, files);
   }
 
-  /** A home to which they come when that is complete. */
+  /** Starts a home whose blob fetches block until {@code arrival} completes. */
   private TestHome home(CompletableFuture<Void> arrival) {
     return home(arrival, UnaryOperator.identity());
   }

@@ -39,7 +39,7 @@ class SlurmOutputFilesTest {
     return job.process(ProcessId.SINGLE);
   }
 
-  /** Who reads it keeps it open: it must be the same file to the end. */
+  /** Readers keep the file open, so its inode must not change. */
   @Test
   void theFileGrowsWithTheOutputAndIsExactInTheEndAlsoOverARestart() throws IOException {
     Path data = directory.resolve("data");
@@ -96,7 +96,8 @@ class SlurmOutputFilesTest {
       beta.end(process, Exit.code(0), new OutputEnds(14, 0));
       ConditionWait.until(() -> home.history().find(process).isPresent());
       assertThat(text(file)).isEqualTo("earlier\none\nanother\ntwo\nthree\n");
-      ConditionWait.until(() -> directory.toFile().list().length == 2); // its note has gone
+      // the progress file has been deleted
+      ConditionWait.until(() -> directory.toFile().list().length == 2);
     }
   }
 

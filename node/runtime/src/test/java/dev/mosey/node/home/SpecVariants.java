@@ -8,7 +8,7 @@ import dev.mosey.protocol.job.Staging;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Specifications that differ in one thing from another. */
+/** Creates modified copies of job specs. */
 final class SpecVariants {
   private SpecVariants() {}
 
@@ -21,7 +21,7 @@ final class SpecVariants {
         spec, spec.priority(), spec.user(), stdoutFile, stderrFile, null, List.of(), env);
   }
 
-  /** Submitted by sbatch, with its output in that file. */
+  /** Returns the spec as submitted by sbatch, with the given output file. */
   static JobSpec ofSlurm(JobSpec spec, String stdoutFile) {
     return ofSlurm(spec, stdoutFile, new SlurmSpec(null, null, null, null, null));
   }
@@ -82,7 +82,10 @@ final class SpecVariants {
         spec, spec.priority(), spec.user(), null, null, spec.entries(), List.of(after), spec.env());
   }
 
-  /** From that directory, with files that travel, or none, and somebody to tell, or nobody. */
+  /**
+   * Returns a copy with the given working directory, file staging and notification target. The last
+   * two may be null.
+   */
   static JobSpec withAfterwards(JobSpec spec, Path cwd, Staging staging, String notice) {
     return new JobSpec(
         spec.kind(),

@@ -19,7 +19,7 @@ class TaskEntriesTest {
 
   @TempDir Path directory;
 
-  /** Together they are more than is kept of one job. */
+  /** The lines together exceed the cache limit for one job. */
   @Test
   void eachTaskGetsItsLineInWhateverOrderTheyBegin() {
     String[] all =

@@ -54,7 +54,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** A home on a real store in a directory, with fake hosts and a scheduler that takes whoever. */
+/**
+ * Runs a home actor on a real store, with fake hosts and a scheduler that places every task on one
+ * chosen host.
+ */
 final class TestHome implements AutoCloseable {
   static final NodeName ALPHA = Fixtures.ALPHA;
   static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -118,7 +121,7 @@ final class TestHome implements AutoCloseable {
     this(Fixtures.open(directory, storeSettings), settings, change);
   }
 
-  /** On that store, which it closes. */
+  /** Starts a home on the given store, which is closed with the home. */
   TestHome(NodeStore store, HomeSettings settings, UnaryOperator<HomeDependencies> change) {
     this.store = store;
     self = new HostId(ALPHA, store.directory().identity().session());
@@ -173,7 +176,7 @@ final class TestHome implements AutoCloseable {
         Users.ONE);
   }
 
-  /** Only the skew moves it from now on. */
+  /** Stops the clock, so that only {@code skewMillis} advances it. */
   void stopClock() {
     long now = clock.getAsLong();
     clock = () -> now;
@@ -183,7 +186,10 @@ final class TestHome implements AutoCloseable {
     clock = () -> System.nanoTime() / 1_000_000;
   }
 
-  /** A host with that name; the newest of the name gets what the home sends to it. */
+  /**
+   * Registers a fake host and sends its first report. The host replaces any earlier one with the
+   * same name.
+   */
   FakeHost host(String name, long session, boolean endsAtOnce) {
     HostId id = new HostId(NodeName.of(name), session);
     FakeHost host =
@@ -196,7 +202,7 @@ final class TestHome implements AutoCloseable {
     return host;
   }
 
-  /** From now on everything that may start is placed on that host. */
+  /** Places all runnable tasks on the given host from now on. Null stops placement. */
   void placeAt(HostId host) {
     placesAt = host;
     home.tell(new Home.SharesChanged(Map.of(), Map.of()));
@@ -260,13 +266,13 @@ final class TestHome implements AutoCloseable {
     return new JobHistory(store.historyAgain(), ALPHA);
   }
 
-  /** Ends in order, with a snapshot. */
+  /** Stops the home gracefully, writing a snapshot. */
   void stop() {
     Done done = join(ask(Home.Stop::new));
     assert done != null;
   }
 
-  /** Ends without having been told to: what is not on the disk is lost. */
+  /** Stops the home abruptly. State that is not on disk is lost. */
   @Override
   public void close() {
     kit.shutdownTestKit();

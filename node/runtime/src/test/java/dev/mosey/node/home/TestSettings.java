@@ -9,35 +9,34 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** The settings of tests with one of them changed. */
+/** Creates modified copies of a test home's settings and dependencies. */
 record TestSettings(HomeSettings base) {
   static HomeSettings with(UnaryOperator<TestSettings> change) {
     return change.apply(new TestSettings(TestHome.SETTINGS)).base();
   }
 
-  /** The same home with another history. */
   static HomeDependencies withHistory(HomeDependencies parts, Supplier<HistoryStore> history) {
     return changed(parts, parts.store(), history, parts.fetcher(), parts.dependencies());
   }
 
-  /** The same home with another way to get images. */
   static HomeDependencies withFetcher(HomeDependencies parts, BlobSource fetcher) {
     return changed(parts, parts.store(), parts.history(), fetcher, parts.dependencies());
   }
 
-  /** The same home with other homes to ask. */
   static HomeDependencies withDependencies(
       HomeDependencies parts, RemoteDependencies dependencies) {
     return changed(parts, parts.store(), parts.history(), parts.fetcher(), dependencies);
   }
 
-  /** The same home for these users. */
   static HomeDependencies withUsers(HomeDependencies parts, Users users) {
     return changed(
         parts, parts.store(), parts.history(), parts.fetcher(), parts.dependencies(), users);
   }
 
-  /** The same home from a backup. */
+  /**
+   * Marks the store as restored from a backup. {@code raised} runs when the home has raised its
+   * epoch.
+   */
   static HomeDependencies restored(HomeDependencies parts, Runnable raised) {
     HomeStore store = parts.store();
     HomeStore restored =
@@ -139,7 +138,7 @@ record TestSettings(HomeSettings base) {
         base.pendingMax(), base.snapshotRecords(), base.pageMax(), life, base.withheldMax());
   }
 
-  /** A report waits only briefly for its output, and then its end counts as not told. */
+  /** Shortens the time that a report waits for output before it is processed without the exit. */
   TestSettings impatient() {
     Duration briefly = Duration.ofMillis(300);
     return changed(

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In a shared cluster a home writes into its users' directories as they could by hand. */
+/**
+ * Tests that, in a multi-user cluster, the home writes output files with the permissions of the
+ * job's user.
+ */
 class UserFilesTest {
   @TempDir Path directory;
   private TestUsers people;
@@ -54,7 +57,10 @@ class UserFilesTest {
     people.close();
   }
 
-  /** Its note, once it has written one line, which was to go to that file. */
+  /**
+   * Runs a job that writes one line to the given output file. Returns the failure reason, or an
+   * empty string on success.
+   */
   private String written(Path to) {
     JobSpec spec = SpecVariants.withUser(TestHome.spec("true"), ANN);
     JobId job = home.submit(SpecVariants.withFiles(spec, to.toString(), null));

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The move ledger, the kept switches, and what is left alone after it failed. */
+/** Tests the move ledger, the node mode file and the backoff after failures. */
 class KeptThingsTest {
   @TempDir private Path directory;
 
@@ -102,7 +102,7 @@ class KeptThingsTest {
     backOff.failed("p", 0);
     backOff.failed("p", 10);
     backOff.failed("p", 20);
-    assertThat(backOff.holds("p", 4_999)).as("three begun together are one failure").isTrue();
+    assertThat(backOff.holds("p", 4_999)).as("three concurrent failures count as one").isTrue();
     assertThat(backOff.holds("p", 5_000)).isFalse();
     backOff.failed("p", 5_000);
     assertThat(backOff.holds("p", 14_999)).isTrue();

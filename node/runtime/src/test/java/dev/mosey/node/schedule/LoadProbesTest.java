@@ -28,7 +28,7 @@ class LoadProbesTest {
   @TempDir private Path directory;
   private SchedulerFixture bench;
 
-  /** Alpha has no room; of the others it is known how they were five seconds ago. */
+  /** Alpha has no free capacity, and the other nodes' load reports are five seconds old. */
   @BeforeEach
   void start() {
     bench = new SchedulerFixture(directory).start(8).members(50, 0, 1);
@@ -95,8 +95,8 @@ class LoadProbesTest {
     bench.answer(GAMMA, 2, 30, 4);
     assertThat(placed()).isEmpty();
     bench.pass(100);
-    assertThat(placed()).as("as it was five seconds ago").containsExactly(BETA);
-    assertThat(asked()).as("once is enough").isEmpty();
+    assertThat(placed()).as("placed by the five-second-old load report").containsExactly(BETA);
+    assertThat(asked()).as("the probe is not repeated").isEmpty();
   }
 
   @Test
@@ -129,6 +129,8 @@ class LoadProbesTest {
             .findFirst()
             .orElseThrow();
     assertThat(answer.slots()).isEqualTo(4);
-    assertThat(answer.load().load()).as("two have come since it was sampled").isGreaterThan(1);
+    assertThat(answer.load().load())
+        .as("two tasks started after the last load sample")
+        .isGreaterThan(1);
   }
 }

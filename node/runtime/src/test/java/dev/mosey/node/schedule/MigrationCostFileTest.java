@@ -21,7 +21,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What moves have cost outlives the node that measured it. */
+/** Tests that measured migration costs survive a restart of the node. */
 class MigrationCostFileTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -46,7 +46,7 @@ class MigrationCostFileTest {
     LinkMeasurement link = new LinkMeasurement(0.001, 0.002, 1e8, 2e8, 3e8);
     MigrationCostFile costs = new MigrationCostFile(directory);
     costs.linked(BETA, link, NOW);
-    assertThat(costs.setups(NOW)).as("a link is no move").isEmpty();
+    assertThat(costs.setups(NOW)).as("a link measurement is not a migration").isEmpty();
     costs.measured(BETA, 0.2, NOW.plus(Duration.ofDays(2)));
     costs.write();
     MigrationCostFile again = new MigrationCostFile(directory);
@@ -80,14 +80,16 @@ class MigrationCostFileTest {
       assertThat(moved(bench, 1, 0.5, 0, 120)).isEqualTo(BETA);
       bench.kit.stop(bench.scheduler);
       bench.start();
-      assertThat(moved(bench, 2, 0.12, 0, 120)).as("the cheaper of two").isEqualTo(BETA);
+      assertThat(moved(bench, 2, 0.12, 0, 120))
+          .as("the cheaper of the two targets")
+          .isEqualTo(BETA);
     }
   }
 
   @Test
   void setUpIsWhatAMoveTookBesideTheImageThatWasCarriedWhateverItsSizeWasTakenToBe() {
     try (SchedulerFixture bench = new SchedulerFixture(directory).start()) {
-      long oneSecond = 50L << 20; // at cost.bandwidth
+      long oneSecond = 50L << 20; // one second of transfer at cost.bandwidth
       moved(bench, 1, 0.5, oneSecond, 1_120);
       bench.kit.stop(bench.scheduler);
       bench.start();
@@ -95,7 +97,7 @@ class MigrationCostFileTest {
     }
   }
 
-  /** Moves one process that is there and checks the cost that was weighed. */
+  /** Migrates one task, checks the cost estimate used for the decision, and returns the target. */
   private static NodeName moved(
       SchedulerFixture bench, int number, double cost, long imageBytes, double pauseMillis) {
     bench.members(3, 0, 0);
@@ -105,7 +107,7 @@ class MigrationCostFileTest {
     HostId target = new HostId(move.target(), 1);
     move.replyTo().tell(new MoveOutcome(move.id(), target, null, pauseMillis, imageBytes));
     assertThat(bench.read(view -> view.moves(null, 1)).getFirst().figures().get("cost_seconds"))
-        .isCloseTo(cost, within(0.01)); // the image adds a little
+        .isCloseTo(cost, within(0.01)); // transferring the image adds a little
     return move.target();
   }
 }

@@ -46,7 +46,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A scheduler of alpha under manual time, with probes round it. */
+/** Runs the scheduler of node alpha on a manual clock and records every message that it sends. */
 final class SchedulerFixture implements AutoCloseable {
   static final NodeName ALPHA = NodeName.of("alpha");
   static final NodeName BETA = NodeName.of("beta");
@@ -113,12 +113,12 @@ final class SchedulerFixture implements AutoCloseable {
         door);
   }
 
-  /** It asks nobody: what is placed is placed at once. */
+  /** Starts the scheduler without load probes, so that tasks are placed immediately. */
   SchedulerFixture start() {
     return start(0);
   }
 
-  /** It asks so many. */
+  /** Starts the scheduler, which probes up to {@code enquiries} nodes before placing tasks. */
   SchedulerFixture start(int enquiries) {
     Transport post =
         new Transport() {
@@ -157,7 +157,7 @@ final class SchedulerFixture implements AutoCloseable {
     return () -> Instant.ofEpochMilli(WALL - 1_000_000 + clock.get());
   }
 
-  /** Alpha, beta and gamma are members; loads of them in this order. */
+  /** Makes alpha, beta and gamma cluster members, with the given loads in that order. */
   SchedulerFixture members(double... loads) {
     Set<NodeName> members = new TreeSet<>(List.of(ALPHA, BETA, GAMMA));
     scheduler.tell(new Scheduler.MembersChanged(members, Set.of()));
@@ -169,7 +169,7 @@ final class SchedulerFixture implements AutoCloseable {
     loadsAged(0, loads);
   }
 
-  /** The others' reports are so old. */
+  /** Publishes the loads, with the reports of beta and gamma aged by {@code ageMillis}. */
   void loadsAged(long ageMillis, double... loads) {
     LoadReport own = report(ALPHA, loads[0]);
     List<LoadSnapshot.Known> others = new ArrayList<>();
@@ -180,19 +180,21 @@ final class SchedulerFixture implements AutoCloseable {
             new LoadSnapshot(own, own, others, ClusterUsage.NONE, clock.get())));
   }
 
-  /** So many tasks wait at a home, for a second, as loads say from now on. */
+  /**
+   * Sets a home's pending task count in later load reports. The tasks have waited for one second.
+   */
   SchedulerFixture waiting(NodeName home, int tasks) {
     waiting.put(home, tasks);
     return this;
   }
 
-  /** So many slots each node has, as loads say from now on. */
+  /** Sets every node's slot count in later load reports. */
   SchedulerFixture slots(int each) {
     slots = each;
     return this;
   }
 
-  /** So much of alpha's 8,000 MiB is free, as loads say from now on, and so it presses. */
+  /** Sets alpha's free memory (out of 8,000 MiB) and memory pressure in later load reports. */
   SchedulerFixture memory(long freeMb, double pressure) {
     memoryFreeMb = freeMb;
     memoryPressure = pressure;
@@ -239,7 +241,7 @@ final class SchedulerFixture implements AutoCloseable {
                     new HostId(from, 1), number, placed, Resources.of(slots, 1_000), slots, 0))));
   }
 
-  /** It answers an enquiry: its load, and no room where it is full. */
+  /** Delivers a node's reply to a load probe, with its current load and free slots. */
   void answer(NodeName from, long number, double load, int slots) {
     scheduler.tell(
         new Scheduler.Received(
@@ -256,7 +258,7 @@ final class SchedulerFixture implements AutoCloseable {
                     report(from, load)))));
   }
 
-  /** A home asks. */
+  /** Delivers a load probe from the given home. */
   void enquire(NodeName home) {
     scheduler.tell(new Scheduler.Received(new Envelope(new HostId(home, 1), ALPHA, new Enquiry())));
   }
@@ -265,7 +267,7 @@ final class SchedulerFixture implements AutoCloseable {
     scheduler.tell(new Scheduler.GuestsChanged(guests));
   }
 
-  /** The clock goes on without a single timer being due on the way. */
+  /** Advances the clock without firing any timer. */
   void leap(long millis) {
     clock.addAndGet(millis);
   }
@@ -275,12 +277,12 @@ final class SchedulerFixture implements AutoCloseable {
     for (long passed = 0; passed < millis; passed += 100) {
       clock.addAndGet(100);
       time.pass(Duration.ofMillis(100));
-      // What is due now is handled now, and not when the clock has gone on.
+      // Wait until the due timers have been handled before advancing the clock again.
       read(SchedulerView::ownStay);
     }
   }
 
-  /** What the home has been asked to place since the last time. */
+  /** Drains the commands sent to the home and returns the placements among them. */
   List<Assignment> placed() {
     return home().stream()
         .filter(BooksCommand.Place.class::isInstance)
@@ -288,13 +290,13 @@ final class SchedulerFixture implements AutoCloseable {
         .toList();
   }
 
-  /** What the home has been told since the last time. */
+  /** Drains the commands sent to the home. */
   List<BooksCommand> home() {
     settle();
     return drain(home);
   }
 
-  /** The moves that the host has been told since the last time. */
+  /** Drains the commands sent to the host and returns the migrations among them. */
   List<ProcessHost.MoveOut> moves() {
     settle();
     return drain(host).stream()
@@ -303,32 +305,35 @@ final class SchedulerFixture implements AutoCloseable {
         .toList();
   }
 
-  /** The one move that the host has been told since the last time. */
+  /** Drains the commands sent to the host and returns the only migration among them. */
   ProcessHost.MoveOut move() {
     List<ProcessHost.MoveOut> moves = moves();
     assertThat(moves).hasSize(1);
     return moves.getFirst();
   }
 
-  /** All that the host has been told since the last time. */
+  /** Drains the commands sent to the host. */
   List<ProcessHost.Command> host() {
     settle();
     return drain(host);
   }
 
-  /** The modes announced since the last time. */
+  /** Drains the announced mode changes. */
   List<Mode> modes() {
     settle();
     return drain(modes);
   }
 
-  /** What was sent to other nodes since the last time. */
+  /** Drains the messages sent to other nodes. */
   List<Sent> sent() {
     settle();
     return drain(sent);
   }
 
-  /** Until everything that the scheduler tells itself has been handled, too. */
+  /**
+   * Waits until the scheduler has handled its mailbox, including the messages that it sends to
+   * itself.
+   */
   private void settle() {
     for (int i = 0; i < 5; i++) {
       read(SchedulerView::ownStay);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that freezes what runs there above a load of 2 and takes work again below 1. */
+/** Tests a node that freezes tasks above a load of 2 and accepts work again below a load of 1. */
 class SchedulerFreezesTest {
   @TempDir private Path directory;
   private SchedulerFixture bench;
@@ -63,7 +63,7 @@ class SchedulerFreezesTest {
     bench.pass(1_200);
     assertThat(frozen()).containsExactly(new ProcessHost.Freeze(GuestSamples.id(1), FrozenBy.LOAD));
     bench.pass(3_000);
-    assertThat(frozen()).as("the load must show it first").isEmpty();
+    assertThat(frozen()).as("waits for the load to reflect the first freeze").isEmpty();
     bench.pass(3_000);
     assertThat(frozen()).hasSize(1);
     assertThat(placedHere()).isZero();
@@ -71,11 +71,11 @@ class SchedulerFreezesTest {
     bench.loads(1.5, 3, 3);
     bench.pass(3_000);
     assertThat(frozen()).isEmpty();
-    assertThat(placedHere()).as("between the marks nothing changes").isZero();
+    assertThat(placedHere()).as("nothing changes between the thresholds").isZero();
 
     bench.loads(0.9, 3, 3);
-    bench.pass(1_200); // no repeated invitation is due on the way
-    assertThat(placedHere()).as("one more and it would be above the upper mark").isEqualTo(1);
+    bench.pass(1_200); // no periodic capacity offer is due in this interval
+    assertThat(placedHere()).as("a second task would exceed the high threshold").isEqualTo(1);
   }
 
   @Test

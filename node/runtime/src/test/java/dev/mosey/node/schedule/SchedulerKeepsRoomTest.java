@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Room that is kept for the first job that fits nowhere. */
+/** Tests reserving capacity for the first queued job that fits on no node. */
 class SchedulerKeepsRoomTest {
   private static final Resources FOUR = Resources.of(4, 1);
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What asks for a label, and what the membership says that nodes have. */
+/** Tests placement and migration against the labels and properties that cluster members publish. */
 class SchedulerLabelsTest {
   private static final JobSpec SPEC =
       GuestSamples.spec(MoveMode.NEVER, Resources.NONE.withLabels(List.of("ssd"), 1));
@@ -92,7 +92,9 @@ class SchedulerLabelsTest {
     assertThat(answer.receiveMessage().failed())
         .isEqualTo("beta has a different C library (debian-glibc-2.41)");
     bench.scheduler.tell(new Scheduler.Move(GuestSamples.id(1), null, "out", answer.ref()));
-    assertThat(bench.move().target()).as("another build will do").isEqualTo(GAMMA);
+    assertThat(bench.move().target())
+        .as("another build of the same C library is compatible")
+        .isEqualTo(GAMMA);
   }
 
   @Test

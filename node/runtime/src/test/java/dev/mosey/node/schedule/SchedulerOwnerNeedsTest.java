@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node whose owner comes and goes. */
+/** Tests a node that accepts guests only while its owner is inactive. */
 class SchedulerOwnerNeedsTest {
   private static final long MINUTE = 60_000;
   private static final GuestAdmission.Rules RULES =
@@ -74,7 +74,7 @@ class SchedulerOwnerNeedsTest {
   void othersAreLetInWhileNobodyTouchesIt() {
     assertThat(bench.host()).contains(new ProcessHost.OwnerNeeds(true));
     bench.guests(GuestSamples.of(List.of(), 5));
-    assertThat(slotsOfferedTo(BETA)).as("it does not know yet").isZero();
+    assertThat(slotsOfferedTo(BETA)).as("owner activity is not known yet").isZero();
     touched(20 * MINUTE);
     assertThat(bench.host())
         .contains(new ProcessHost.OwnerNeeds(false), new ProcessHost.ModeChanged(Mode.OPEN));

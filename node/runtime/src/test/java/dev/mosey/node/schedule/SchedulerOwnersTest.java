@@ -30,7 +30,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Alpha is main's alone; beta and gamma are the cluster bio, a partner of priority 45. */
+/**
+ * Tests preemption and access between partner clusters. Alpha is the only node of cluster main;
+ * beta and gamma form cluster bio, a partner with priority 45.
+ */
 class SchedulerOwnersTest {
   @TempDir private Path directory;
   private SchedulerFixture bench;
@@ -39,7 +42,7 @@ class SchedulerOwnersTest {
   void start() {
     bench = new SchedulerFixture(directory, FreezeRules.NEVER).start();
     say("45 go come");
-    bench.host(); // its mode, at the start
+    bench.host(); // discard the initial mode notification
   }
 
   @AfterEach
@@ -52,7 +55,7 @@ class SchedulerOwnersTest {
     bench.scheduler.tell(new Scheduler.TunesChanged(new TuneSet(1, ALPHA, values)));
   }
 
-  /** A guest of beta, and one of alpha's own. */
+  /** Fills the node with one guest from beta and one local task. */
   private void full(MoveMode mode) {
     List<ProcessHost.GuestView> guests = new ArrayList<>();
     guests.add(guest(BETA, 1, mode));
@@ -72,7 +75,7 @@ class SchedulerOwnersTest {
         1 << 16);
   }
 
-  /** Where tasks of a new job of alpha go. */
+  /** Queues a new job on alpha and returns its placements. */
   private List<Assignment> place(int job) {
     QueueHead head =
         new QueueHead(
@@ -110,7 +113,7 @@ class SchedulerOwnersTest {
               assertThat(out.reason()).isEqualTo("owner");
             });
     bench.pass(3_000);
-    assertThat(bench.host()).as("one at a time is enough for one that waits").isEmpty();
+    assertThat(bench.host()).as("one pending task preempts only one guest").isEmpty();
   }
 
   @Test

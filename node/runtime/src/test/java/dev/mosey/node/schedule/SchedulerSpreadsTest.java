@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs that start one by one, whatever the load, as {@code mosrun} starts them. */
+/** Tests spreading jobs that start immediately regardless of load, as {@code mosrun} jobs do. */
 class SchedulerSpreadsTest {
   private static final long STARTS_NOW = Long.MIN_VALUE / 2;
 
@@ -77,7 +77,9 @@ class SchedulerSpreadsTest {
     mosrun(2);
     mosrun(3);
     mosrun(4);
-    assertThat(counts).as("alpha has one, not two").isEqualTo(Map.of(ALPHA, 2, BETA, 1, GAMMA, 1));
+    assertThat(counts)
+        .as("alpha's first task counts once")
+        .isEqualTo(Map.of(ALPHA, 2, BETA, 1, GAMMA, 1));
     bench.guests(accepted(2));
     mosrun(5);
     mosrun(6);

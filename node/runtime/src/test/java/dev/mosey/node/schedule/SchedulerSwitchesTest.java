@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code mosctl} switches. */
+/** Tests the node modes that {@code mosctl} sets. */
 class SchedulerSwitchesTest {
   private static final long LONG_AGO = WALL - 600_000;
 

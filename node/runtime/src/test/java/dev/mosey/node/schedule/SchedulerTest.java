@@ -109,7 +109,8 @@ class SchedulerTest {
     bench.invite(GAMMA, 1, 0, 4);
     queue(head(1, 6));
     assertThat(placed()).isEqualTo(Map.of(BETA, 3, GAMMA, 3));
-    // The home has not written yet and says the same again: nothing is placed twice.
+    // The home repeats the same queue before it has committed the placement. No task may be placed
+    // twice.
     queue(head(1, 6));
     assertThat(bench.placed()).isEmpty();
     queue(head(2, 5));
@@ -138,7 +139,7 @@ class SchedulerTest {
   void tellsTheHomeWhenEveryNodeHasTurnedAJobAway() {
     bench.members(0, 0, 0);
     queue(head(1, 2, ALPHA, GAMMA));
-    assertThat(bench.home()).as("beta may have what it needs").isEmpty();
+    assertThat(bench.home()).as("beta has not rejected the job").isEmpty();
     bench.scheduler.tell(new Scheduler.MembersChanged(Set.of(ALPHA, BETA, GAMMA), Set.of(BETA)));
     assertThat(bench.home()).as("beta may come back").isEmpty();
     queue(head(1, 2, ALPHA, BETA, GAMMA));
@@ -169,7 +170,7 @@ class SchedulerTest {
     List<SchedulerFixture.Sent> sent = new ArrayList<>(bench.sent());
     bench.pass(100);
     sent.addAll(bench.sent());
-    assertThat(sent).as("as long as there is room").hasSizeLessThan(10);
+    assertThat(sent).as("offers are rate-limited while slots are free").hasSizeLessThan(10);
     bench.pass(2_000);
     sent.addAll(bench.sent());
     assertThat(((Invitation) sent.getLast().message()).slots()).isEqualTo(49);
@@ -196,7 +197,7 @@ class SchedulerTest {
     assertThat(first).allMatch(move -> move.reason().equals("balance"));
     bench.loads(16, 4, 4);
     bench.pass(1_000);
-    assertThat(bench.moves()).as("all are still under way").isEmpty();
+    assertThat(bench.moves()).as("all migrations are still in progress").isEmpty();
     first.get(0).replyTo().tell(done(first.get(0)));
     first.get(1).replyTo().tell(done(first.get(1)));
     bench.loads(16, 4, 4);
@@ -213,11 +214,12 @@ class SchedulerTest {
     bench.pass(1_000);
     List<MoveOut> moves = new ArrayList<>(bench.moves());
     for (int second = 0; second < 5; second++) {
-      bench.loads(6 - moves.size(), 0, 0); // none has accepted yet: their reports show nothing
+      // no target has accepted yet, so their loads are unchanged
+      bench.loads(6 - moves.size(), 0, 0);
       bench.pass(1_000);
       moves.addAll(bench.moves());
     }
-    assertThat(moves).as("two for each of the three").hasSize(4);
+    assertThat(moves).as("each of the three nodes ends up with two tasks").hasSize(4);
   }
 
   @Test
@@ -266,8 +268,9 @@ class SchedulerTest {
       bench.pass(1_000);
     }
     List<MoveView> lines = bench.read(view -> view.moves(null, 10));
-    assertThat(lines).as("one line for one move").hasSize(1);
-    // Alpha would have a load of 3, the target has 1, or 2 until the arrival must show in reports.
+    assertThat(lines).as("one ledger entry per migration").hasSize(1);
+    // Alpha would have a load of 3. The target has 1, counted as 2 until its reports must include
+    // the new task.
     assertThat(lines.getFirst().realisedGainSeconds()).isBetween(0.5 * 4, 2.0 * 4);
     assertThat(lines.getFirst().figures()).containsKey("watched_seconds");
     assertThat(bench.read(SchedulerView::metrics)).containsEntry("mosey_moves_judged_total", 1.0);
@@ -304,7 +307,7 @@ class SchedulerTest {
     bench.guests(GuestSamples.running(1, 0, bench.wallMillis() - 6_000));
     bench.loads(30, 0, 0);
     bench.pass(1_000);
-    assertThat(bench.moves()).as("it would gain 40 times its cost, not 60 times").isEmpty();
+    assertThat(bench.moves()).as("the gain is 40 times the cost, but 60 is required").isEmpty();
     assertThat(bench.read(view -> view.stay(GuestSamples.id(1))).orElseThrow().reason())
         .isEqualTo(StayReason.CAUTIOUS);
   }
@@ -354,11 +357,11 @@ class SchedulerTest {
 
   @Test
   void aChangeOfTunesIsALineWhereItWasMadeAndOnlyOnce() {
-    tune(4, ALPHA, "residency", "10"); // in force since before the node began
+    tune(4, ALPHA, "residency", "10"); // already in effect when the node started
     tune(5, ALPHA, "residency", "20");
     tune(5, ALPHA, "residency", "20");
     tune(6, BETA, "residency", "30");
-    tune(7, ALPHA, "residency", "30"); // which changes nothing
+    tune(7, ALPHA, "residency", "30"); // changes nothing
     List<MoveView> lines = bench.read(view -> view.moves(null, 10));
     assertThat(lines).hasSize(1);
     assertThat(lines.getFirst().reason()).isEqualTo("tunes");
@@ -495,7 +498,7 @@ class SchedulerTest {
     MoveOut first = bench.move();
     first.replyTo().tell(failed(first));
     MoveOut second = bench.move();
-    assertThat(second.target()).as("another one").isNotEqualTo(first.target());
+    assertThat(second.target()).as("the retry uses another target").isNotEqualTo(first.target());
     second.replyTo().tell(failed(second));
     bench.pass(6_000);
     bench.loads(0, 0, 0);

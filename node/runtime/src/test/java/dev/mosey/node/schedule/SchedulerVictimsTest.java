@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which of its guests a node gives away, by what their host says of them. */
+/** Tests how the scheduler selects guests to migrate, based on the usage that the host reports. */
 class SchedulerVictimsTest {
   private static final long HERE_MILLIS = 600_000;
   private static final JobSpec SAVES = GuestSamples.spec(MoveMode.CHECKPOINT, Resources.NONE);
@@ -41,7 +41,7 @@ class SchedulerVictimsTest {
     bench.close();
   }
 
-  /** Long here; it has computed for so many seconds and has so many MiB. */
+  /** Returns a long-running guest with the given CPU time and resident memory. */
   private static GuestView guest(int number, JobSpec spec, long cpuSeconds, long rssMb) {
     return new GuestView(
         GuestSamples.id(number),
@@ -58,7 +58,9 @@ class SchedulerVictimsTest {
     bench.guests(GuestSamples.of(List.of(guests), 4));
   }
 
-  /** Rounds with the same loads each time; all that was begun in them. */
+  /**
+   * Runs one balancing round per second with constant loads, and returns the migrations started.
+   */
   private List<MoveOut> rounds(int seconds, double... loads) {
     List<MoveOut> moves = new ArrayList<>();
     for (int second = 0; second < seconds; second++) {
@@ -99,13 +101,13 @@ class SchedulerVictimsTest {
 
   @Test
   void whatIsOnItsWayOutForMemoryIsNotFollowedByMore() {
-    bench.memory(300, 0).members(1, 1, 1); // 500 MiB are missing
+    bench.memory(300, 0).members(1, 1, 1); // 500 MiB below the threshold
     guests(guest(1, SAVES, 0, 600), guest(2, SAVES, 0, 600), guest(3, SAVES, 0, 600));
     List<MoveOut> moves = rounds(4, 1, 1, 1);
     assertThat(moves).hasSize(1).allMatch(move -> move.reason().equals("memory"));
     done(moves.getFirst());
     guests(guest(2, SAVES, 0, 600), guest(3, SAVES, 0, 600));
-    assertThat(rounds(1, 1, 1, 1)).as("others have taken what it left").hasSize(1);
+    assertThat(rounds(1, 1, 1, 1)).as("other processes have used up the freed memory").hasSize(1);
   }
 
   @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host that let a lease lapse gets nothing until it invites again. */
+/** Tests that a host whose lease expired gets no tasks until it offers capacity again. */
 class SilentHostTest {
   @TempDir private Path directory;
   private SchedulerFixture bench;
@@ -38,7 +38,9 @@ class SilentHostTest {
     bench.close();
   }
 
-  /** Tasks that wait; urgent and first = somebody has told them to run now. */
+  /**
+   * Returns a pending job. Priority 0 with a negative rank marks a job that must start immediately.
+   */
   private static QueueHead head(long job, int tasks, int priority, long rank) {
     return new QueueHead(
         new JobId(ALPHA, job),
@@ -82,7 +84,10 @@ class SilentHostTest {
     assertThat(placed()).isEqualTo(Map.of(BETA, 1));
   }
 
-  /** The home declines it, its answers get lost on the way, or whatever else it is. */
+  /**
+   * The cause of the stall does not matter: the home may reject the placement, or replies may be
+   * lost.
+   */
   @Test
   void whatIsNextAndDoesNotBeginIsNoticedAndTriedAnew() {
     bench.members(50, 0, 50);

@@ -72,7 +72,7 @@ class AtomicFileTest {
       AtomicFile file = new AtomicFile(disk, path);
       assertThatThrownBy(() -> file.writeText("new")).isInstanceOf(StoreException.class);
       assertThat(new AtomicFile(path).readText()).get().isIn("old", step == 5 ? "new" : "old");
-      // What is left over does not hinder the next write.
+      // A leftover temporary file must not block the next write.
       new AtomicFile(path).writeText("later");
       assertThat(new AtomicFile(path).readText()).contains("later");
     }

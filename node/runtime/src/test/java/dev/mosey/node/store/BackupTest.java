@@ -91,9 +91,11 @@ class BackupTest {
     }
     try (NodeStore store = open(data())) {
       DataDirectoryIdentity identity = store.directory().identity();
-      assertThat(identity.restored()).as("still, after a crash before the new epoch").isTrue();
+      assertThat(identity.restored())
+          .as("still marked after a crash before the epoch is raised")
+          .isTrue();
       assertThat(identity.storeId()).isEqualTo(storeId);
-      // The lost directory may have been started many times after the backup.
+      // The node may have restarted many times on the lost directory after the backup was taken.
       assertThat(identity.session()).isGreaterThan(NOW.getEpochSecond());
       store.directory().clearRestored();
       assertThat(store.directory().identity().restored()).isFalse();
@@ -175,7 +177,8 @@ class BackupTest {
         Files.move(crashed.resolve(store), replaced.resolve(store));
         Files.move(crashed.resolve("incoming").resolve(store), crashed.resolve(store));
       }
-      // In between: the old one is away, and the new one not yet there.
+      // Crash between two renames: the old directory has been moved away, and the new one is not in
+      // place yet.
       if (moved < 3) {
         Files.move(crashed.resolve(stores.get(moved)), replaced.resolve(stores.get(moved)));
       }

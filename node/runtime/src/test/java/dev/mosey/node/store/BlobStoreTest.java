@@ -69,7 +69,7 @@ class BlobStoreTest {
         .containsSubsequence(
             "write put-1", "sync put-1", "rename put-1 " + ABC.substring(2), "sync-directory ba");
     assertThat(disk.log.getLast()).isEqualTo("sync-directory ba");
-    // Its directory must not be lost either.
+    // The blob's parent directory must be durable too.
     assertThat(disk.log.indexOf("sync-directory blobs"))
         .isBetween(0, disk.log.indexOf("rename put-1 " + ABC.substring(2)));
   }
@@ -94,7 +94,9 @@ class BlobStoreTest {
             named -> {
               assertThat(named).isEqualTo(new Blob(ABC, 3));
               assertThat(disk.count("sync")).isZero();
-              assertThat(store.has(ABC)).as("nobody may name it yet").isFalse();
+              assertThat(store.has(ABC))
+                  .as("the blob must not be referenced before it is durable")
+                  .isFalse();
               assertThat(read(store)).isEqualTo("abc");
             });
     assertThat(taken).isEqualTo(new Blob(ABC, 3));

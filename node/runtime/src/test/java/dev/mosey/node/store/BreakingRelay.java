@@ -7,14 +7,17 @@ import java.net.Socket;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
-/** Stands before a server of this machine and breaks a connection once, at a chosen request. */
+/** A TCP proxy for a local server that drops a connection once, at a chosen request. */
 final class BreakingRelay implements AutoCloseable {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
   private final ServerSocket listener = new ServerSocket(0, 0, HERE);
   private final AtomicInteger requestsLeft;
 
-  /** Requests are counted from 1, over all connections; what arrives in one piece is one. */
+  /**
+   * Requests are numbered from 1 across all connections. Each read from a client counts as one
+   * request.
+   */
   BreakingRelay(int serverPort, int breakAt) throws IOException {
     requestsLeft = new AtomicInteger(breakAt);
     Thread.startVirtualThread(() -> accept(serverPort));
@@ -38,7 +41,7 @@ final class BreakingRelay implements AutoCloseable {
         Thread.startVirtualThread(() -> pass(server, client, () -> true));
       }
     } catch (IOException closed) {
-      // The test is over.
+      // The listener was closed at the end of the test.
     }
   }
 
@@ -53,7 +56,7 @@ final class BreakingRelay implements AutoCloseable {
         length = from.getInputStream().read(piece);
       }
     } catch (IOException closed) {
-      // By the other direction.
+      // The thread for the other direction closed the sockets.
     }
   }
 

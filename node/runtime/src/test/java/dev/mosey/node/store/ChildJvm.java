@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.ZipFile;
 
-/** A JVM that runs a main class of the tests. Its standard output is read line by line. */
+/** A child JVM that runs a main class from the test class path. Its stdout is read line by line. */
 final class ChildJvm {
   private static Path nativeDirectory;
 
@@ -30,7 +30,7 @@ final class ChildJvm {
     return start(List.of(), main, arguments);
   }
 
-  /** With a command before the JVM's, for instance a tracer. */
+  /** Starts the JVM under a wrapper command, such as strace. */
   static ChildJvm start(List<String> before, Class<?> main, String... arguments)
       throws IOException {
     ArrayList<String> command = new ArrayList<>(before);
@@ -52,7 +52,10 @@ final class ChildJvm {
     return new ChildJvm(builder.start());
   }
 
-  /** Once per JVM: unpacking takes longer than a child lives. */
+  /**
+   * Extracts the RocksDB native library once for all children, because extraction takes longer than
+   * a child runs.
+   */
   private static synchronized Path unpackedLibrary() throws IOException {
     if (nativeDirectory != null) {
       return nativeDirectory;
@@ -74,19 +77,19 @@ final class ChildJvm {
     return process.pid();
   }
 
-  /** The next line, or null at the end. */
+  /** Returns the next line of stdout, or null at end of stream. */
   String readLine() throws IOException {
     return output.readLine();
   }
 
-  /** Closes its standard input and waits. */
+  /** Closes the child's stdin and returns its exit code. */
   int end() throws IOException, InterruptedException {
     process.getOutputStream().close();
     return process.waitFor();
   }
 
   /**
-   * As kill -9. What it had written can still be read: Process.destroyForcibly would close that.
+   * Sends SIGKILL. Unlike Process.destroyForcibly, this leaves the child's stdout open for reading.
    */
   void kill() throws InterruptedException {
     process.toHandle().destroyForcibly();

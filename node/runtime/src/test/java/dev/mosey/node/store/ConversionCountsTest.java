@@ -12,7 +12,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A conversion trusts neither side: it counts what has arrived. */
+/**
+ * Tests that a store conversion verifies the copy by comparing counts in the source and the target.
+ */
 class ConversionCountsTest {
   @TempDir Path directory;
 

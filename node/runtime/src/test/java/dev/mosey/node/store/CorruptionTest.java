@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One changed byte is reported, wherever it is; a torn tail is not damage. */
+/**
+ * Tests that a single corrupt byte is detected at any offset, and that a torn tail is not treated
+ * as corruption.
+ */
 class CorruptionTest {
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");
   private static final int EVENTS = 40;
@@ -147,7 +150,7 @@ class CorruptionTest {
     assertThat(recover(books)).hasSize(EVENTS - 1).startsWith(1L).doesNotContain((long) EVENTS);
   }
 
-  /** A file system may make a file longer before it has written what belongs there. */
+  /** A file system may extend a file before it writes the data. */
   @Test
   void aLastRecordWhoseRestIsZerosIsATornTail() throws IOException {
     for (Path file : List.of(only("*.log"), only("MANIFEST-*"))) {
@@ -199,7 +202,7 @@ class CorruptionTest {
       }
       Fixtures.flip(table, at);
     }
-    // Bytes of the key filter and of properties are not needed to read everything.
+    // A full scan does not read the key filter or the table properties.
     assertThat(reported).isGreaterThan(20);
   }
 

@@ -45,7 +45,7 @@ class DataDirectoryTest {
   @Test
   void anEmptyDirectoryBeginsAboveEverySessionOfTheLostOneAndTheLostOneAboveItWhenItIsBack() {
     long lost = session("lost", 1_000);
-    assertThat(session("lost", 1_000)).as("twice in a second").isEqualTo(lost + 1);
+    assertThat(session("lost", 1_000)).as("two starts within one second").isEqualTo(lost + 1);
     long replaced = session("empty", 1_010);
     assertThat(replaced).isGreaterThan(lost + 1);
     assertThat(session("lost", 1_020)).isGreaterThan(replaced);
@@ -117,7 +117,7 @@ class DataDirectoryTest {
     open().close();
   }
 
-  /** Opens the directory, says how that went, and waits to be ended. */
+  /** Opens the data directory, prints the result, and waits until stdin is closed. */
   static final class LockMain {
     private LockMain() {}
 
@@ -163,7 +163,7 @@ class DataDirectoryTest {
     Files.delete(identity);
     Files.createDirectory(parent.resolve("data/books"));
     assertThatThrownBy(this::open).hasMessageContaining("missing although job records exist");
-    // A refused open leaves no lock behind.
+    // A failed open must release the lock.
     Files.delete(parent.resolve("data/books"));
     open().close();
   }

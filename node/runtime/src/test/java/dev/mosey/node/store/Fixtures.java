@@ -12,14 +12,17 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** What the tests of the stores share. */
+/** Helpers shared by the store tests. */
 public final class Fixtures {
   public static final NodeName ALPHA = NodeName.of("alpha");
   public static final Instant NOW = Instant.ofEpochSecond(2_000_000_000L);
 
   private Fixtures() {}
 
-  /** Defaults without ballast and reserve, and these lines below {@code mosd.store}. */
+  /**
+   * Returns the default settings without ballast or reserve, overridden by the given lines under
+   * {@code mosd.store}.
+   */
   public static StoreSettings settings(String... lines) {
     String text =
         "mosd.store { space { ballast = 0, reserve = 0, critical = 0, floor = 0 }\n"
@@ -28,7 +31,10 @@ public final class Fixtures {
     return StoreSettings.from(ConfigFactory.parseString(text));
   }
 
-  /** Small bounds without reading a configuration, which takes longer than opening the stores. */
+  /**
+   * Returns settings with small limits. Avoids parsing a configuration, which takes longer than
+   * opening the stores.
+   */
   static StoreSettings plainSettings() {
     return new StoreSettings(
         new StoreSettings.Space(0, 0, 0, 0),
@@ -55,7 +61,7 @@ public final class Fixtures {
         path, ALPHA, settings(lines), Optional.empty(), Instant.EPOCH, new Random(1));
   }
 
-  /** Books in a database, the rest in a directory. */
+  /** Opens a store that uses a shared database, with {@code path} as the local data directory. */
   public static NodeStore openShared(Path path, SharedSettings shared, String... lines) {
     return openShared(path, ALPHA, shared, lines);
   }
@@ -73,7 +79,8 @@ public final class Fixtures {
   }
 
   /**
-   * Leaves the books in a database as a conversion does that is interrupted before its last step.
+   * Marks the job records in the database as if a conversion had been interrupted before its last
+   * step.
    */
   public static void unfinish(Path path, SharedSettings shared) {
     StoreSettings settings = settings();
@@ -101,7 +108,7 @@ public final class Fixtures {
     Files.write(file, content);
   }
 
-  /** Copies a directory tree, for instance as a crash would leave it. */
+  /** Copies a directory tree, for example to capture the state that a crash would leave. */
   static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : (Iterable<Path>) paths::iterator) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that is really full: a small tmpfs, which only root can mount. */
+/** Tests the store on a real full disk: a small tmpfs, which requires root to mount. */
 class FullDiskTest {
   private static final long MEBIBYTE = 1 << 20;
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");
@@ -69,7 +69,7 @@ class FullDiskTest {
         new Random(1));
   }
 
-  /** Leaves so many bytes free. */
+  /** Fills the disk until at most {@code free} bytes remain. */
   private void fillUpTo(long free) throws IOException {
     Path filler = disk.resolve("filler");
     Files.deleteIfExists(filler);

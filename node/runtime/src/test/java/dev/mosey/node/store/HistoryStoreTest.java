@@ -75,7 +75,7 @@ class HistoryStoreTest {
     history.put(List.of(ended(1, 99)), 1, true).join();
     assertThat(history.position()).isEqualTo(2);
     assertThat(history.get(process(1)).orElseThrow().endedAtMillis()).isEqualTo(10);
-    // The projection may repeat some of what it had put before a crash.
+    // After a crash, the projection may write some entries again.
     history.put(List.of(ended(2, 25), ended(3, 30), ended(3, 30)), 5, true).join();
     assertThat(jobs(history, 10)).containsExactly(3L, 2L, 1L);
     assertThat(history.count()).isEqualTo(3);
@@ -135,7 +135,9 @@ class HistoryStoreTest {
         .join();
     assertThat(history().open()).extracting(entry -> entry.process().job()).containsExactly(2L, 3L);
     history.replace(new Entry(process(2), 20, new byte[] {9}), ended(2, 20)).join();
-    assertThat(history.open()).as("it was another one").hasSize(2);
+    assertThat(history.open())
+        .as("the expected entry did not match, so nothing was replaced")
+        .hasSize(2);
     history.replace(open, new Entry(process(2), 20, new byte[] {7})).join();
     assertThat(history.get(process(2)).orElseThrow().content()).containsExactly(7);
     assertThat(history.open()).hasSize(1);

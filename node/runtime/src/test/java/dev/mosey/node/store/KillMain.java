@@ -21,15 +21,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /**
- * Opens a node's stores, says what it finds there, then writes to all of them and prints every
- * acknowledgement, until it is killed. Lines: {@code have KIND NUMBER} at first, then {@code
- * ready}, then {@code KIND NUMBER}. What it finds with a gap or with other bytes than were written
- * ends it with {@code wrong ...}.
+ * The child process of {@link KillTest}. Opens a node's stores and verifies their contents, then
+ * writes to all of them until it is killed.
+ *
+ * <p>Prints {@code have KIND NUMBER} for the recovered data, then {@code ready}, then {@code KIND
+ * NUMBER} for each acknowledged write. On a gap or corrupt data, prints {@code wrong ...} and
+ * exits.
  */
 final class KillMain {
   static final int WRITERS = 4;
 
-  /** Events kept per writer, so that checking stays quick. */
+  /** The number of events retained per writer, which keeps verification fast. */
   private static final int KEPT = 50;
 
   private static final FileOutputStream OUT = new FileOutputStream(FileDescriptor.out);
@@ -87,7 +89,7 @@ final class KillMain {
             });
   }
 
-  /** One write to the pipe: what is written is read, also after a kill. */
+  /** Prints a line with one unbuffered write, so that the parent can read it even after a kill. */
   private static void say(String line) {
     try {
       OUT.write((line + "\n").getBytes(US_ASCII));
@@ -150,7 +152,7 @@ final class KillMain {
     }
   }
 
-  /** Each run writes the output of a process of its own; the one before is checked and deleted. */
+  /** Verifies and deletes the previous run's output. Each run writes under a different task ID. */
   private static void checkOutput(NodeStore store) {
     long session = store.directory().identity().session();
     ProcessId before = Fixtures.process(Math.max(1, session - 1));

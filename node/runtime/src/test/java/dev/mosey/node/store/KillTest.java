@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kill -9 straight after an acknowledgement loses nothing: not in the books, not in the spool, the
- * output or the blobs. {@code -Dmosey.seed=N} sets when each kill comes.
+ * Tests that SIGKILL right after an acknowledgement loses no job records, spool entries, output or
+ * blobs. {@code -Dmosey.seed=N} determines the timing of the kills.
  */
 class KillTest {
   private static final long SEED = Long.getLong("mosey.seed", 11);
@@ -44,7 +44,7 @@ class KillTest {
               directory.resolve("data").toString(),
               String.valueOf(acknowledged.getOrDefault("blob", 0L)));
       compare(child, acknowledged, kill);
-      // These begin anew in every run.
+      // These counters restart in every run.
       acknowledged.remove("output");
       acknowledged.remove("blob");
       all += killAfter(child, 1 + random.nextInt(kill % 10 == 0 ? 2000 : 120), acknowledged);
@@ -67,25 +67,28 @@ class KillTest {
             assertThat(found.get(kind))
                 .as("%s after kill %d", kind, kill)
                 .isGreaterThanOrEqualTo(number));
-    // At most what was under way can be there beyond it: one event of each writer.
+    // Only in-flight writes may exist beyond the last acknowledgement: one event per writer.
     for (int writer = 0; kill > 0 && writer < KillMain.WRITERS; writer++) {
       String kind = "event" + writer;
       assertThat(found.get(kind))
           .as("%s after kill %d", kind, kill)
           .isLessThanOrEqualTo(acknowledged.getOrDefault(kind, 0L) + 1);
     }
-    // What was found once has to stay, also if the next kill comes before an acknowledgement.
+    // Recovered data must stay durable, even if the next kill precedes any acknowledgement.
     acknowledged.putAll(found);
   }
 
-  /** Reads so many acknowledgements, kills at once, and reads what is left in the pipe. */
+  /**
+   * Kills the child after the given number of acknowledgements and drains the pipe. Returns the
+   * number of lines read.
+   */
   private static long killAfter(ChildJvm child, int acknowledgements, Map<String, Long> numbers)
       throws Exception {
     long read = 0;
     for (String line = child.readLine(); line != null; line = child.readLine()) {
       assertThat(line).doesNotStartWith("wrong");
       int space = line.indexOf(' ');
-      // The last line may have been cut by the kill; it was not complete then.
+      // Ignore a last line that the kill truncated.
       if (line.matches("[a-z]+[0-9]? [0-9]+")) {
         numbers.put(line.substring(0, space), Long.valueOf(line.substring(space + 1)));
       }

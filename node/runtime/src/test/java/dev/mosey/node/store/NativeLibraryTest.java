@@ -8,11 +8,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
-/** RocksDB's native code, 17 MB of it, is not left behind by a daemon that ends in whatever way. */
+/**
+ * Tests that the extracted RocksDB native library (17 MB) is not left on disk, however the daemon
+ * exits.
+ */
 class NativeLibraryTest {
   @TempDir Path directory;
 
-  /** Loads, and ends as a killed daemon does: no exit hook runs. */
+  /** Loads the library and halts without running shutdown hooks, like a killed daemon. */
   static final class Main {
     public static void main(String[] arguments) {
       NativeLibrary.load();

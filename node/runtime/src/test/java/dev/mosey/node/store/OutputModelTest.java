@@ -23,13 +23,14 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * The store against a model that keeps each stream as a plain array and a copy of it per attempt,
- * through appends, repetitions, cuts, deletions, compactions, restarts and power cuts.
+ * Compares the output store with a model that keeps each stream as a byte array, with one copy per
+ * attempt. Covers appends, retransmissions, truncations, deletions, compactions, restarts and power
+ * loss.
  */
 class OutputModelTest {
   private static final int STREAM_MAX = 60;
 
-  /** One step; which numbers matter depends on the kind. */
+  /** One operation. The kind determines which of the other components are used. */
   record Step(Kind kind, int process, int stream, int incarnation, int offset, int length) {}
 
   enum Kind {
@@ -43,7 +44,7 @@ class OutputModelTest {
     LOSE_POWER
   }
 
-  /** A stream as it should be. */
+  /** The expected state of one stream. */
   static final class Stream {
     byte[] bytes = {};
     int incarnation;
@@ -148,7 +149,7 @@ class OutputModelTest {
         int offset = atEnd ? expected.bytes.length : step.offset;
         int by = atEnd ? Math.max(1, expected.incarnation) : step.incarnation;
         byte[] data = new byte[step.length];
-        // Later incarnations write other bytes, so that a mix-up is seen.
+        // Each attempt writes different bytes, so that mixing up attempts is detected.
         for (int i = 0; i < data.length; i++) {
           data[i] = (byte) (31 * (offset + i) + by);
         }
@@ -165,7 +166,7 @@ class OutputModelTest {
         }
       }
       case DELETE -> {
-        // Ids are not used again, so that only the highest is deleted, for good.
+        // Task IDs are never reused, so delete only an ID that no other step writes to.
         ProcessId last = process(9);
         store.append(last, 1, 1, 0, new byte[] {1});
         store.delete(List.of(last));
@@ -193,7 +194,7 @@ class OutputModelTest {
     model.forEach((key, stream) -> durable.put(key, stream.copy()));
   }
 
-  /** The disk keeps what was synced, and none of the rest. */
+  /** Simulates a power loss, which discards all unsynced data. */
   private void losePower() throws IOException {
     disk.losePower(0);
     disk.failAt = 1;
@@ -227,7 +228,7 @@ class OutputModelTest {
     assertThat(store.processes()).doesNotContain(process(9));
   }
 
-  /** In pieces of seven bytes, so that every boundary is met. */
+  /** Reads a whole stream in seven-byte chunks, to exercise chunk boundaries. */
   private byte[] read(ProcessId process, int attempt, int stream) {
     List<Byte> all = new ArrayList<>();
     while (true) {

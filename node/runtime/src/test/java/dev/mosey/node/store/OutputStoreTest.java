@@ -102,7 +102,7 @@ class OutputStoreTest {
       append(store, 1, 0, "one two ");
       store.cut(P, STDOUT, 8, 2);
       append(store, 2, 8, "three");
-      assertThat(text(follow(store, 8, 1))).as("a move cuts nothing off").isEqualTo("three");
+      assertThat(text(follow(store, 8, 1))).as("a migration truncates nothing").isEqualTo("three");
       store.cut(P, STDOUT, 4, 3);
       append(store, 3, 4, "drei");
       store.cut(P, STDOUT, 8, 4);
@@ -116,8 +116,12 @@ class OutputStoreTest {
         assertThat(chunk.incarnation()).isEqualTo(4 + round);
         assertThat(text(follow(store, 8, 1))).isEqualTo("drei four five");
         assertThat(text(follow(store, 2, 1))).isEqualTo("e drei four five");
-        assertThat(text(follow(store, 8, 3))).as("its own cut is known").isEqualTo(" four five");
-        assertThat(store.follow(P, 2, STDOUT, 8, 1, 99).from()).as("of attempt 2").isEqualTo(8);
+        assertThat(text(follow(store, 8, 3)))
+            .as("the follower has already seen the truncation of attempt 3")
+            .isEqualTo(" four five");
+        assertThat(store.follow(P, 2, STDOUT, 8, 1, 99).from())
+            .as("offset within attempt 2")
+            .isEqualTo(8);
         store.cut(P, STDOUT, 18, 5);
       }
     }
@@ -331,7 +335,7 @@ class OutputStoreTest {
       store.sync();
       store.compact();
     }
-    // As if the deletion of the compacted segment had not reached the disk.
+    // Simulate a crash before the deletion of the compacted segment reached the disk.
     Files.copy(crashed.resolve("00000001.segment"), directory.resolve("output/00000001.segment"));
     try (SegmentOutputStore store = open("output.segment = 1024")) {
       assertThat(store.read(process(1), STDOUT, 0, 99).bytes()).containsExactly(1);
@@ -409,7 +413,7 @@ class OutputStoreTest {
     byte[] good = Files.readAllBytes(segment);
     int second = good.length - 18 - 17 - 36;
     for (int length = second; length < good.length - 1; length++) {
-      // The file ends there; or it is as long as it should be, or longer, and the rest is zeros.
+      // The file is either truncated, or zero-filled to its full length or beyond.
       for (int size : new int[] {length, good.length, good.length + 5000}) {
         Files.write(segment, Arrays.copyOf(Arrays.copyOf(good, length), size));
         try (SegmentOutputStore store = open()) {

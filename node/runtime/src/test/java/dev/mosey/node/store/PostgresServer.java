@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A real PostgreSQL server in a directory of its own, on a port of its own, that syncs. */
+/** A real PostgreSQL server with fsync enabled, running in a temporary directory on a free port. */
 public final class PostgresServer implements AutoCloseable {
   private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
   private static final int STARTS_MAX = 5;
@@ -33,7 +33,7 @@ public final class PostgresServer implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Starts one; the test is skipped where PostgreSQL is not installed. */
+  /** Starts a server, or skips the test if PostgreSQL is not installed. */
   public static PostgresServer start() throws IOException {
     Optional<Path> programs = programs();
     assumeTrue(
@@ -54,7 +54,8 @@ public final class PostgresServer implements AutoCloseable {
         return server;
       }
       if (starts == STARTS_MAX) {
-        throw new IOException("no start: " + Files.readString(server.directory.resolve("log")));
+        throw new IOException(
+            "PostgreSQL did not start: " + Files.readString(server.directory.resolve("log")));
       }
     }
   }
@@ -80,7 +81,10 @@ public final class PostgresServer implements AutoCloseable {
     return directory.resolve("data").toString();
   }
 
-  /** PostgreSQL refuses to run as root. */
+  /**
+   * Runs a PostgreSQL program. Root switches to an unprivileged user, because PostgreSQL refuses to
+   * run as root.
+   */
   private int postgres(String program, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     if (isRoot()) {
@@ -104,11 +108,11 @@ public final class PostgresServer implements AutoCloseable {
 
   private static void check(int status) throws IOException {
     if (status != 0) {
-      throw new IOException("a program of PostgreSQL failed: status " + status);
+      throw new IOException("PostgreSQL command failed with exit status " + status);
     }
   }
 
-  /** Starts it after a stop, on the same port. */
+  /** Starts the stopped server on the same port and returns the exit status of pg_ctl. */
   public int startAgain() throws IOException {
     return postgres(
         "pg_ctl",
@@ -125,17 +129,17 @@ public final class PostgresServer implements AutoCloseable {
             + directory);
   }
 
-  /** Ends it as a crash would: nothing is written any more, every connection breaks. */
+  /** Simulates a crash: the server stops without further writes and drops all connections. */
   public void crash() throws IOException {
     check(postgres("pg_ctl", "stop", "-w", "-m", "immediate", "-D", data()));
   }
 
-  /** Settings for a schema of its own. */
+  /** Returns settings for a new, unused schema. */
   public SharedSettings freshSchema(Duration right) {
     return freshSchemaThrough(port, right);
   }
 
-  /** The same, where something on another port stands before the server. */
+  /** Returns settings for a new schema, accessed through a proxy on the given port. */
   SharedSettings freshSchemaThrough(int relayPort, Duration right) {
     return settings(urlAt(relayPort), "mosey_" + ++schemas, right);
   }
@@ -171,7 +175,10 @@ public final class PostgresServer implements AutoCloseable {
     return "jdbc:postgresql://127.0.0.1:" + port + "/postgres";
   }
 
-  /** Runs a statement beside all nodes; the first column of its first row, or null. */
+  /**
+   * Executes SQL on a separate connection. Returns the first column of the first row, or null if
+   * there is no row.
+   */
   public String ask(String sql) throws SQLException {
     try (Connection connection = DriverManager.getConnection(url(), "mosey", "");
         Statement statement = connection.createStatement()) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The shared store against a real server. */
+/** Tests the shared store against a real PostgreSQL server. */
 class PostgresStoreTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final byte[] PREFIX = RowKeys.prefix("home-alpha");
@@ -148,7 +148,7 @@ class PostgresStoreTest {
         .hasMessageContaining("the job records of alpha were taken over by another daemon");
     assertThat(old.broken().join().kind()).isEqualTo(StoreException.Kind.FENCED);
     assertThat(old.holdsRight()).isFalse();
-    Await.until(LONG, "its right", young::holdsRight);
+    Await.until(LONG, "the writer lease", young::holdsRight);
     young.commit(event(3)).join();
     assertThat(numbers(young, 0, 10, false)).containsExactly(1L, 3L);
   }
@@ -195,11 +195,11 @@ class PostgresStoreTest {
     shared = server.freshSchema(Duration.ofSeconds(1));
     SharedDatabase cutOff = database();
     PostgresStore old = open(cutOff, "here");
-    Await.until(LONG, "its right", old::holdsRight);
+    Await.until(LONG, "the writer lease", old::holdsRight);
     cutOff.close();
     PostgresStore young = open(database(), "there");
     assertThat(old.holdsRight()).isFalse();
-    Await.until(LONG, "its right", young::holdsRight);
+    Await.until(LONG, "the writer lease", young::holdsRight);
   }
 
   @Test
@@ -254,7 +254,7 @@ class PostgresStoreTest {
             .isEqualTo("0");
       }
     }
-    assertThat(request).as("requests that an opening takes").isGreaterThan(10);
+    assertThat(request).as("requests needed to open the database").isGreaterThan(10);
   }
 
   @Test
@@ -369,7 +369,7 @@ class PostgresStoreTest {
 
   @Test
   void aDeputyIsToldThatTheHomesOwnNodeWantsTheBooksAndNoOtherDeputyAsks() {
-    // Longer than a busy machine may keep the deputy from renewing it.
+    // The lease is long enough that a busy machine does not make the deputy miss a renewal.
     shared = server.freshSchema(Duration.ofSeconds(4));
     SharedDatabase database = database();
     NodeName beta = NodeName.of("beta");
@@ -422,7 +422,7 @@ class PostgresStoreTest {
       backup = server.ask("select written from " + shared.schema() + ".mosey_home");
       writes(store, 2);
     }
-    // As a dump does that was taken while the node ran.
+    // Simulate restoring a dump that was taken while the node was running.
     setHomes("written = " + backup);
     try (NodeStore store = node("one")) {
       assertThat(store.home().fromBackup()).isTrue();
@@ -430,7 +430,9 @@ class PostgresStoreTest {
       writes(store, 3);
     }
     try (NodeStore store = node("one")) {
-      assertThat(store.home().fromBackup()).as("still, after a crash before its epoch").isTrue();
+      assertThat(store.home().fromBackup())
+          .as("still marked after a crash before the epoch is raised")
+          .isTrue();
       writes(store, 4);
       store.home().epochRaised().run();
       writes(store, 5);
@@ -440,7 +442,7 @@ class PostgresStoreTest {
     }
     setHomes("written = -1");
     try (NodeStore store = node("two")) {
-      assertThat(store.home().fromBackup()).as("on a disk that remembers nothing").isTrue();
+      assertThat(store.home().fromBackup()).as("on a new data directory").isTrue();
     }
   }
 
@@ -454,7 +456,7 @@ class PostgresStoreTest {
         writes(store, 1);
       }
     }
-    // As a restore does, for all of them.
+    // Simulate a restore, which rolls back all homes.
     setHomes("written = 1");
     try (NodeStore store = node("alpha")) {
       assertThat(store.home().fromBackup()).isTrue();
@@ -468,7 +470,9 @@ class PostgresStoreTest {
       assertThat(store.home().fromBackup()).isTrue();
     }
     try (NodeStore store = node("beta", beta)) {
-      assertThat(store.home().fromBackup()).as("written to since").isFalse();
+      assertThat(store.home().fromBackup())
+          .as("the deputy has written since the restore")
+          .isFalse();
     }
   }
 
@@ -478,13 +482,13 @@ class PostgresStoreTest {
     for (int turn = 1; turn <= 3; turn++) {
       for (String machine : List.of("one", "two", "two")) {
         try (NodeStore store = node(machine)) {
-          assertThat(store.home().fromBackup()).as(machine + " in turn " + turn).isFalse();
+          assertThat(store.home().fromBackup()).as(machine + " in round " + turn).isFalse();
           writes(store, turn);
           store.home().epochRaised().run();
         }
       }
     }
-    // After a restore that one has noticed, the other need not do so again.
+    // Once one machine has handled a restore, the other must not detect it again.
     setHomes("written = 1");
     try (NodeStore store = node("one")) {
       assertThat(store.home().fromBackup()).isTrue();
@@ -519,7 +523,9 @@ class PostgresStoreTest {
     SharedDatabase cutOff = database();
     open(cutOff, "here");
     Await.until(
-        LONG, "a sign of life", () -> beta.shared().orElseThrow().orphans(Duration.ZERO).isEmpty());
+        LONG,
+        "a lease renewal",
+        () -> beta.shared().orElseThrow().orphans(Duration.ZERO).isEmpty());
     cutOff.close();
     while (beta.shared().orElseThrow().orphans(Duration.ZERO).isEmpty()) {
       LockSupport.parkNanos(1_000_000);

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A database as its administrator gives it: with time-outs, few rights, and options of its own. */
+/**
+ * Tests the store under an administrator's restrictions: statement timeouts, limited privileges and
+ * custom connection options.
+ */
 class PostgresTermsTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 
@@ -58,7 +61,7 @@ class PostgresTermsTest {
         usual.takeoverAfter());
   }
 
-  /** Stands for a statement_timeout, which cancels a statement that deletes too much. */
+  /** Simulates a statement_timeout by failing any statement that deletes too many rows. */
   private static void refuseDeletionsOfManyRows(String schema) throws SQLException {
     server.ask(
         """
@@ -140,7 +143,8 @@ class PostgresTermsTest {
             + "&currentSchema=public";
     try (SharedDatabase database =
         SharedDatabase.open(with(usual, server.url() + options, "mosey"))) {
-      // A second connection: that of the first check has committed what was set.
+      // Use a second connection, because the startup check has already committed the settings on
+      // the first.
       List<Object> inForce =
           database.once(first -> database.once(PostgresTermsTest::termsAfterARollback));
       assertThat(inForce).containsExactly("on", "10s", usual.schema(), 15_000);

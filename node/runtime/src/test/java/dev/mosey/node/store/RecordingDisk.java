@@ -9,19 +9,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The real disk, with a log of what was done to it. It can fail at a given operation, and it can
- * forget like a power cut: {@link #losePower} cuts every file back to what was synced.
+ * Wraps the real disk and logs its operations. Can inject a failure at a given operation, and
+ * simulate a power loss with {@link #losePower}.
  */
 final class RecordingDisk implements Disk {
   final List<String> log = new ArrayList<>();
 
-  /** The number of the operation that fails, from 1; 0 for none. Everything after fails too. */
+  /**
+   * The 1-based number of the first operation to fail, or 0 for none. All later operations fail
+   * too.
+   */
   int failAt;
 
-  /** The message of that failure. */
   String failure = "Input/output error";
 
-  /** The name of a file that is not found again in its directory; null for none. */
+  /** A file name to omit from directory listings, or null for none. */
   String lost;
 
   private final Map<Path, Long> syncedSizes = new HashMap<>();
@@ -38,7 +40,10 @@ final class RecordingDisk implements Disk {
     return log.stream().filter(line -> line.startsWith(prefix)).count();
   }
 
-  /** Cuts files that were opened through this disk to {@code kept} of what was never synced. */
+  /**
+   * Truncates the files opened through this disk, keeping only the fraction {@code kept} of their
+   * unsynced bytes.
+   */
   synchronized void losePower(double kept) throws IOException {
     for (Map.Entry<Path, Long> each : sizes.entrySet()) {
       if (!each.getKey().toFile().exists()) {
@@ -52,7 +57,7 @@ final class RecordingDisk implements Disk {
         }
       }
       each.setValue(size);
-      // What is there after a power cut stays there.
+      // Data that survives a power loss is durable.
       syncedSizes.put(each.getKey(), size);
     }
   }

@@ -201,7 +201,7 @@ class RocksStoreTest {
       writer.write(event(2)).join();
       waits.join();
       assertThat(groups).containsExactly(2);
-      // Nothing else comes.
+      // With no later commit, the deferred commit is written alone.
       writer.write(event(3).unhurried()).join();
       assertThat(groups).containsExactly(2, 1);
     }

@@ -8,7 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the benchmark, in short; {@code -Dmosey.bench.seconds=5} makes figures of it. */
+/**
+ * Runs the store benchmark as a smoke test. Use {@code -Dmosey.bench.seconds=5} for meaningful
+ * measurements.
+ */
 class StoreBenchTest {
   @TempDir Path directory;
 

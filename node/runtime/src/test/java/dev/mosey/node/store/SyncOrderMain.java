@@ -10,7 +10,8 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Writes marked records to every store, and a line to standard output when each is acknowledged.
+ * The child process of {@link SyncOrderTest}. Writes records with unique markers to every store,
+ * and prints a line for each acknowledgement.
  */
 final class SyncOrderMain {
   static final int RECORDS = 100;
@@ -18,7 +19,10 @@ final class SyncOrderMain {
 
   private SyncOrderMain() {}
 
-  /** Twice, far apart: a boundary of a log's blocks can cut only one of them. */
+  /**
+   * Returns a record with two copies of the marker, far enough apart that a log block boundary can
+   * split only one.
+   */
   private static byte[] marked(String kind, int number) {
     String marker = "<" + kind + ":" + number + ">";
     return (marker + ".".repeat(100) + marker).getBytes(US_ASCII);

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The order "sync, then answer", from the system calls of a process. Needs strace. */
+/** Uses strace to verify that each write is synced before it is acknowledged. */
 class SyncOrderTest {
   private static final Pattern CALL =
       Pattern.compile("(\\d+) +(write|pwrite64|fsync|fdatasync|close)\\((\\d+)(.*)");
@@ -26,7 +26,7 @@ class SyncOrderTest {
 
   @TempDir Path directory;
 
-  /** A call, with the lines of the trace where it began and where it had ended. */
+  /** A system call, with the trace lines on which it started and returned. */
   private static final class Call {
     final String name;
     final String descriptor;
@@ -114,7 +114,7 @@ class SyncOrderTest {
         }
       } else if (resumed.matches()) {
         Call begun = unfinished.remove(resumed.group(1));
-        // Of a call that began before it was watched only the end is seen: it counts for nothing.
+        // Ignore a call that started before tracing began.
         if (begun != null) {
           begun.ended = line;
         }
@@ -123,7 +123,10 @@ class SyncOrderTest {
     return calls;
   }
 
-  /** Whether a sync of the same file began after the write and had ended before the answer. */
+  /**
+   * Returns true if a sync of the same file started after the write and finished before the
+   * acknowledgement.
+   */
   private static boolean isSyncedBefore(List<Call> calls, String marker, Call ack) {
     for (int at = 0; calls.get(at) != ack; at++) {
       Call write = calls.get(at);
@@ -134,7 +137,7 @@ class SyncOrderTest {
         if (!later.descriptor.equals(write.descriptor)) {
           continue;
         }
-        // From here on the number may be another file's.
+        // After a close, the descriptor may refer to another file.
         if (later.name.equals("close")) {
           break;
         }

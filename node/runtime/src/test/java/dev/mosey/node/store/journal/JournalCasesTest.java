@@ -37,15 +37,16 @@ import org.junit.jupiter.api.io.TempDir;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The cases that Pekko asks of a journal (its own kit needs ScalaTest, which this build does not
- * have).
+ * Tests the contract of a Pekko journal. Pekko's own TCK requires ScalaTest, which this build does
+ * not use.
  */
 class JournalCasesTest {
   private static final String WRITER = "writer";
   private static final long MAX = Long.MAX_VALUE;
 
   /**
-   * One for all tests, since an actor system takes its time to start: each has an id of its own.
+   * Shared by all tests, because an actor system is slow to start. Each test uses its own
+   * persistence ID.
    */
   @TempDir static Path directory;
 
@@ -89,7 +90,7 @@ class JournalCasesTest {
   void writeFive() {
     connect();
     assertThat(write(1, 3)).isEqualTo(3);
-    // The last two go as one atomic write.
+    // The last two events form one atomic write.
     tell(List.of(atomic(event(4), event(5))));
     probe.expectMsgEquals(WriteMessagesSuccessful$.MODULE$);
     probe.expectMsgClass(WriteMessageSuccess.class);
@@ -136,7 +137,7 @@ class JournalCasesTest {
     return written;
   }
 
-  /** The numbers replayed, with the highest at the end. */
+  /** Returns the replayed sequence numbers, followed by the journal's highest sequence number. */
   private List<Long> replay(String id, long from, long to, long max) {
     journal.tell(new ReplayMessages(from, to, max, id, probe.getRef()), probe.getRef());
     List<Long> numbers = new ArrayList<>();
@@ -220,7 +221,7 @@ class JournalCasesTest {
   @Test
   void replaysNoneOfWhatWasNeverWritten() {
     assertThat(replay("other", 0, MAX, MAX)).containsExactly(0L);
-    // Ids of which one is the beginning of the other.
+    // One persistence ID is a prefix of the other.
     assertThat(replay(id.substring(0, 4), 0, MAX, MAX)).containsExactly(0L);
     assertThat(replay(id + "-2", 0, MAX, MAX)).containsExactly(0L);
   }

@@ -29,12 +29,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The cases that Pekko asks of a snapshot store. */
+/** Tests the contract of a Pekko snapshot store. */
 class SnapshotCasesTest {
   private static final long MAX = Long.MAX_VALUE;
 
   /**
-   * One for all tests, since an actor system takes its time to start: each has an id of its own.
+   * Shared by all tests, because an actor system is slow to start. Each test uses its own
+   * persistence ID.
    */
   @TempDir static Path directory;
 
@@ -85,7 +86,7 @@ class SnapshotCasesTest {
     return SnapshotSelectionCriteria.create(number, timestamp);
   }
 
-  /** The snapshot loaded, or null. */
+  /** Returns the matching snapshot, or null if there is none. */
   private SelectedSnapshot load(SnapshotSelectionCriteria criteria, long to) {
     return load(id, criteria, to);
   }

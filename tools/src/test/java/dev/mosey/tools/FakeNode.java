@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Answers with what it was told to, and remembers what it was asked. */
+/** An HTTP server that stands in for a node: returns stubbed responses and records all requests. */
 public final class FakeNode implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService executor = Executors.newCachedThreadPool();
@@ -27,7 +27,7 @@ public final class FakeNode implements AutoCloseable {
   private final List<Asked> asked = new CopyOnWriteArrayList<>();
   private final Set<InetSocketAddress> clients = ConcurrentHashMap.newKeySet();
 
-  /** What somebody asked. */
+  /** A request that the server received. */
   public record Asked(String line, Map<String, String> headers, String body) {}
 
   private record Canned(
@@ -49,8 +49,8 @@ public final class FakeNode implements AutoCloseable {
   }
 
   /**
-   * Said several times for one request, the answers come in turn, the last for ever. A request that
-   * ends with {@code *} is each that begins so.
+   * Stubs a response. Several responses for one request are returned in order, and the last one
+   * repeats. A request ending in {@code *} matches by prefix.
    */
   public FakeNode on(String request, String json) {
     return on(request, 200, Map.of("Content-Type", "application/json"), json);
@@ -65,18 +65,18 @@ public final class FakeNode implements AutoCloseable {
     return add(request, new Canned(status, headers, bytes, false, false));
   }
 
-  /** Answers in chunks. */
+  /** Stubs a chunked response. */
   public FakeNode streams(String request, byte[] body) {
     return add(request, new Canned(200, Map.of(), body, false, true));
   }
 
-  /** Does this before it answers. */
+  /** Registers a callback that runs before the response is sent. */
   public synchronized FakeNode doing(String request, Runnable effect) {
     effects.put(request, effect);
     return this;
   }
 
-  /** Takes the request and closes the connection without an answer. */
+  /** Makes the server read the request and close the connection without responding. */
   public FakeNode dies(String request) {
     return add(request, new Canned(0, Map.of(), new byte[0], true, false));
   }
@@ -90,12 +90,12 @@ public final class FakeNode implements AutoCloseable {
     return Collections.unmodifiableList(asked);
   }
 
-  /** Over how many connections that was. */
+  /** Returns the number of connections on which requests arrived. */
   public int connections() {
     return clients.size();
   }
 
-  /** The request lines, without the prefix of the interface. */
+  /** Returns the received request lines without the API path prefix. */
   public List<String> lines() {
     return asked.stream().map(Asked::line).toList();
   }
@@ -116,7 +116,7 @@ public final class FakeNode implements AutoCloseable {
       }
       canned.headers.forEach((name, value) -> exchange.getResponseHeaders().set(name, value));
       boolean empty = canned.body.length == 0 || exchange.getRequestMethod().equals("HEAD");
-      int length = canned.streamed ? 0 : canned.body.length; // 0 is not known before
+      int length = canned.streamed ? 0 : canned.body.length; // 0 selects chunked encoding.
       exchange.sendResponseHeaders(canned.status, empty ? -1 : length);
       if (!empty) {
         exchange.getResponseBody().write(canned.body);
@@ -146,7 +146,7 @@ public final class FakeNode implements AutoCloseable {
     return queue.size() > 1 ? queue.poll() : queue.peek();
   }
 
-  /** Closes its connections and its port: from now on nobody is there. */
+  /** Closes all connections and the listening port, so the node becomes unreachable. */
   public void leave() {
     server.stop(0);
   }

@@ -124,7 +124,7 @@ class OptionModelTest {
       for (Option option : options) {
         assertThat(option.help()).as("%s %s", command.name(), option.name()).endsWith(".");
         assertThat(option.names()).allMatch(n -> n.matches("-[A-Za-z0]|--[a-z][a-z-]+"));
-        option.names().forEach(n -> assertThat(names.add(n)).as("%s is there once", n).isTrue());
+        option.names().forEach(n -> assertThat(names.add(n)).as("%s is unique", n).isTrue());
       }
       command
           .operands()

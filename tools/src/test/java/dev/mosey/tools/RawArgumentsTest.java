@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is typed in other letters than those of ASCII, in a JVM of its own. */
+/** Tests non-ASCII arguments by running the tools in a separate JVM. */
 class RawArgumentsTest {
   private static final String MAIN = "dev.mosey.tools.Main";
   private static final String HINT =
@@ -27,7 +27,10 @@ class RawArgumentsTest {
     node.close();
   }
 
-  /** Has a shell obey a line, since it can type what is no text; {@code tool} starts one. */
+  /**
+   * Runs a command line in a shell, which can pass invalid UTF-8. The shell function {@code tool}
+   * starts a Mosey tool.
+   */
   private Seen types(String locale, String line) throws Exception {
     String tool = "tool() { exec \"$0\" -XX:TieredStopAtLevel=1 " + MAIN + " \"$@\"; }\n";
     String java = Path.of(System.getProperty("java.home"), "bin/java").toString();
@@ -56,7 +59,10 @@ class RawArgumentsTest {
     assertThat(node.asked()).isEmpty();
   }
 
-  /** The mark by which the JVM replaces what it can't read is a letter like others. */
+  /**
+   * A literal U+FFFD is valid input, although the JVM also substitutes that character for
+   * undecodable bytes.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"C", "C.UTF-8"})
   void textArrivesAsItWasTypedInEveryLocale(String locale) throws Exception {

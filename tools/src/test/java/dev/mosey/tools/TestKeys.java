@@ -7,18 +7,21 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 
-/** Cluster's keys, made by the JDK's own tool. */
+/** Generates cluster keys for tests with keytool. */
 public final class TestKeys {
   public static final char[] PASSWORD = "secret".toCharArray();
 
-  /** Each takes a JVM to make, and no test needs more that differ. */
+  /**
+   * Keys are reused because generating one starts a JVM, and no test needs more than four distinct
+   * keys.
+   */
   private static final KeyStore[] MADE = new KeyStore[4];
 
   private static int given;
 
   private TestKeys() {}
 
-  /** A key pair in a store of its own, another one than the three before it. */
+  /** Returns a key store with one key pair, which differs from the previous three returned. */
   public static synchronized KeyStore store() {
     int turn = given++ % MADE.length;
     if (MADE[turn] == null) {
@@ -35,7 +38,7 @@ public final class TestKeys {
                   Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                   "-J-XX:TieredStopAtLevel=1",
                   "-J-XX:+UseSerialGC",
-                  // The store lasts for a moment: stretching its password is most of the work.
+                  // Password stretching would dominate the run time, and the store is temporary.
                   "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
                   "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
                   "-J-Dkeystore.pkcs12.macIterationCount=1",
@@ -67,7 +70,7 @@ public final class TestKeys {
     }
   }
 
-  /** The same as a cluster's key. */
+  /** Converts a key store to a cluster key. */
   public static KeyMaterial material(KeyStore store) {
     try {
       return new KeyMaterial(
@@ -77,7 +80,7 @@ public final class TestKeys {
     }
   }
 
-  /** A cluster's key, as {@link #store} gives them. */
+  /** Returns the next key from {@link #store} as a cluster key. */
   public static KeyMaterial material() {
     return material(store());
   }

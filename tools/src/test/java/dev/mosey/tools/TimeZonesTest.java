@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TimeZonesTest {
   private static final DateTimeFormatter LIKE_DATE = DateTimeFormatter.ofPattern("xxxx");
 
-  /** Winter, summer, and both sides of changes in Europe, America and Australia. */
+  /**
+   * Instants in winter, in summer, and on both sides of DST transitions in Europe, America and
+   * Australia.
+   */
   private static final List<Long> MOMENTS =
       List.of(
           1_000_000_000L,

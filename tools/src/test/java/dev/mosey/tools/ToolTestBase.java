@@ -5,7 +5,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** For tests that type commands, and say what the node answers. */
+/** Base class for tests that run commands against a fake node. */
 public abstract class ToolTestBase {
   @TempDir protected Path directory;
   protected final FakeNode node = new FakeNode();

@@ -10,14 +10,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Types commands and reads what comes of them, as {@link Main} would run them. */
+/** Runs commands in-process through {@link Main} and captures their output. */
 public final class Typist {
   private final Path directory;
   private final Map<String, String> environment = new HashMap<>();
   private byte[] input = new byte[0];
   private Caller.Terminal terminal = Caller.Terminal.NONE;
 
-  /** What came of a command. */
+  /** The exit status, stdout and stderr of a command. */
   public record Seen(int status, String out, String err) {}
 
   public Typist(Path directory) {
@@ -51,7 +51,7 @@ public final class Typist {
     return this;
   }
 
-  /** Types a line whose words have no spaces. */
+  /** Splits the line at spaces and runs the command. Quoting is not supported. */
   public Seen types(String line) {
     return runs(Arrays.asList(line.split(" ")));
   }

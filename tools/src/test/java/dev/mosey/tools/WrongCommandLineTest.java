@@ -19,8 +19,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What can't be meant is wrong usage, 2, in every tool and verb, before any node is asked. {@code
- * mosq wait} keeps 2 for the program.
+ * Tests that every tool and subcommand rejects an invalid command line with status 2 before
+ * contacting a node. Commands that return a program's status, such as {@code mosq wait}, use 125
+ * instead.
  */
 class WrongCommandLineTest {
   @TempDir Path directory;
@@ -55,7 +56,9 @@ class WrongCommandLineTest {
     assertThat(seen.err().lines().toList()).as(line).hasSizeBetween(1, 2);
   }
 
-  /** Whose exit status is a program's: what is Mosey's own has a number apart. */
+  /**
+   * True if the command returns a program's exit status and therefore uses 125 for Mosey errors.
+   */
   private static boolean keepsStatus(String line) {
     return line.matches("mosq (wait|exec).*") || Mosrun.NAMES.contains(line.split(" ")[0]);
   }

@@ -52,7 +52,7 @@ class WrongInputTest extends ToolTestBase {
         .toList();
   }
 
-  /** {@code {9x}} is nine times x. */
+  /** Expands repetitions: {@code {9x}} becomes nine x characters. */
   private static String repeated(String text) {
     return Pattern.compile("\\{(\\d+)x\\}")
         .matcher(text)

@@ -17,7 +17,8 @@ class CheckpointPaceTest {
   }
 
   /**
-   * Work that is lost or spent per time, by the exact model of exponential losses (Daly, eq. 13).
+   * Returns the expected wall time per unit of useful work under exponentially distributed failures
+   * (Daly, eq. 13).
    */
   private static double waste(double work, double cost, double loss) {
     return loss * Math.expm1((work + cost) / loss) / work;

@@ -11,7 +11,9 @@ class JobNumberTest {
   private static final List<NodeName> HOMES =
       IntStream.range(0, 500).mapToObj(i -> NodeName.of("node" + i)).toList();
 
-  /** People have them in their files, and other versions of Mosey know the same. */
+  /**
+   * Users store job numbers in their files, and all Mosey versions must compute the same values.
+   */
   @Test
   void neverChanges() {
     assertThat(JobNumber.of(ProcessId.parse("alpha.17"))).isEqualTo(17_804_355_691L);

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 class UserNameTest {
-  /** Else all who have no name would be one user, and take their turns as one. */
+  /** Otherwise all users without a name would count as one user for fair share. */
   @Test
   void whoHasNoNameIsCalledByTheirNumber() throws IOException {
     Object own = Files.getAttribute(Path.of("/proc/self"), "unix:uid");

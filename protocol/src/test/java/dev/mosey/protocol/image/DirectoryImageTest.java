@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A checkpoint directory arrives as it was, or not at all. */
+/** Tests that a checkpoint directory is either restored exactly or rejected. */
 class DirectoryImageTest {
   private static final DirectoryImage.Bounds BOUNDS = new DirectoryImage.Bounds(100, 1 << 20);
 
@@ -200,7 +200,7 @@ class DirectoryImageTest {
               "", "x", "x/z", "x/y", "x/y/run", "x/y/link", "x/y/b", "x/y/b/empty", "x/y/b/large");
     }
     assertThat(pack(Map.of("", from, "a/run", from.resolve("a/run"))))
-        .as("what is named twice is there once")
+        .as("a file listed twice is stored once")
         .isEqualTo(pack());
   }
 
@@ -235,7 +235,7 @@ class DirectoryImageTest {
     Files.createDirectories(to.resolve("a/b"));
     Files.writeString(to.resolve("a/run"), "old");
     Files.writeString(to.resolve("a/own"), "own");
-    Files.createDirectory(to.resolve(".1.part")); // of one that was broken off
+    Files.createDirectory(to.resolve(".1.part")); // Left over from an interrupted unpack.
     for (int time = 1; time <= 2; time++) {
       DirectoryImage.unpackOver(new ByteArrayInputStream(image), to, "1");
       assertThat(to.resolve("a/run")).hasContent("#!/bin/sh");
@@ -251,7 +251,7 @@ class DirectoryImageTest {
     assertThat(to.resolve(".1.part")).doesNotExist();
   }
 
-  /** An image with one file or link at any path, and a right checksum. */
+  /** Builds an image with a valid checksum and one file or symbolic link at an arbitrary path. */
   private static byte[] forged(String path, String target) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);

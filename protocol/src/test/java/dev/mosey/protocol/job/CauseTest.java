@@ -19,7 +19,7 @@ class CauseTest {
     return Json.parse(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8), type);
   }
 
-  /** The texts are those that the released versions write. */
+  /** These texts are written by released versions. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -21,12 +21,12 @@ class PipesTest {
       Pipes elsewhere = new Pipes("another boot", pipes.pid(), pipes.in(), pipes.out(), null);
       assertThat(elsewhere.pathIn()).isNull();
       Pipes another = new Pipes(pipes.machine(), pipes.pid(), "pipe:[1]", pipes.out(), null);
-      assertThat(another.pathIn()).as("the number was given again").isNull();
+      assertThat(another.pathIn()).as("the descriptor was reused").isNull();
       assertThat(another.pathOut()).isNotNull();
     } finally {
       client.destroyForcibly().waitFor();
     }
-    assertThat(pipes.pathIn()).as("it has ended").isNull();
+    assertThat(pipes.pathIn()).as("the process has exited").isNull();
     assertThat(Pipes.of(client.pid())).isNull();
   }
 }

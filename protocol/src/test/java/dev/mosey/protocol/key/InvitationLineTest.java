@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class InvitationLineTest {
-  /** Made once with keytool; it guards nothing. */
+  /** A test-only key, generated with keytool. */
   private static final KeyMaterial KEY =
       new KeyMaterial(
           Base64.getDecoder()

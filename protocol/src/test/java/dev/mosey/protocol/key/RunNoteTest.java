@@ -16,13 +16,13 @@ class RunNoteTest {
     return new RunNote("alpha", pid, started, boot, "http://127.0.0.1:1").alive();
   }
 
-  /** Where nobody reaps it, a node that was killed could never be started again. */
+  /** Otherwise a killed node that is never reaped could not be started again. */
   @Test
   void whatHasEndedAndWasNotReapedDoesNotRun() throws IOException {
     Process parent = new ProcessBuilder("sh", "-c", "sleep 60 & echo $!; exec sleep 60").start();
     try (BufferedReader said = parent.inputReader()) {
       long pid = Long.parseLong(said.readLine());
-      // As long as the parent is a shell, it would reap it.
+      // Wait for the exec, because the shell would reap the child.
       awaitStatus(parent.pid(), "sleep\n");
       ProcessHandle.of(pid).orElseThrow().destroyForcibly();
       awaitStatus(pid, "zombie");
@@ -39,7 +39,10 @@ class RunNoteTest {
     }
   }
 
-  /** A node that is restarted replaces its program from a thread that is not its first. */
+  /**
+   * A restarting node calls exec from a secondary thread, so the main thread briefly appears as a
+   * zombie.
+   */
   @Test
   void whatIsBecomingAnotherProgramRuns() {
     String stat = "17914 (mosd) Z) Z 17541 17535 20385 0 -1 4 95 0 0 0 0 0 0 0 20 0 %d 0 14286 0";

@@ -46,7 +46,10 @@ class CommandTemplateTest {
     return out;
   }
 
-  /** Shells of this machine print what they were given, wherever it stood in their text. */
+  /**
+   * Runs real shells, which must print the entry unchanged wherever the placeholder appears in the
+   * script.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {

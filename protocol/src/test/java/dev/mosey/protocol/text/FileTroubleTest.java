@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FileTroubleTest {
   @TempDir Path directory;
 
-  /** Of these, Java's message is the name of the file. */
+  /** For these exceptions, the JDK's message is only the file name. */
   @Test
   void saysMoreThanTheName() throws IOException {
     Path file = Files.createFile(directory.resolve("a"));

@@ -13,7 +13,7 @@ class MarksTest {
     return new CommandTemplate(List.of(words)).with(new Marks(3, values));
   }
 
-  /** What GNU parallel 20221122 prints for {.} {/} {//} {/.}. */
+  /** The expected values are the output of GNU parallel 20221122 for {.} {/} {//} {/.}. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -35,7 +35,7 @@ class SavedTextTest {
       for (String rest : List.of("", end, end + "\032", end + "\0\0")) {
         String saved = (marked ? "\ufeff" : "") + TEXT.replace("\n", end) + rest;
         assertThat(SavedText.lines(saved.getBytes(Charset.forName(encoding))))
-            .as("%s, mark %s, %s", encoding, marked, rest.length())
+            .as("%s, BOM %s, %s", encoding, marked, rest.length())
             .containsExactly("Größe 1.txt", "", "日本.txt", "last");
       }
     }
@@ -81,7 +81,7 @@ class SavedTextTest {
         "Biology of\0\n45 11\n"
       })
   void zerosThatNoEncodingExplainsAreRefused(String content) {
-    // What find -print0 writes of names of one letter looks like UTF-16.
+    // The output of find -print0 for one-letter names looks like UTF-16.
     assertThatThrownBy(() -> SavedText.text(bytes(content))).isInstanceOf(NotText.class);
   }
 }

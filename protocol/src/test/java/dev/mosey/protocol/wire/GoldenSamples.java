@@ -18,18 +18,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Values of every record that crosses a process boundary, with every component filled, lists with
- * one of each kind: what a golden file holds. The same at every call.
+ * Builds deterministic samples of serialized records for the golden files. Every component is set,
+ * and a list of a sealed type has one element per subtype.
  */
 public final class GoldenSamples {
   private GoldenSamples() {}
 
-  /** One value of that type; of a sealed interface the first kind. */
+  /** Returns a sample of the type, or of the first subtype if the type is sealed. */
   public static <T> T of(Class<T> type) {
     return type.cast(value(type));
   }
 
-  /** One value of each kind of a sealed interface. */
+  /** Returns one sample per subtype of a sealed interface. */
   public static <T> List<T> all(Class<T> sealed) {
     List<T> all = new ArrayList<>();
     for (Class<?> kind : sealed.getPermittedSubclasses()) {
@@ -107,7 +107,7 @@ public final class GoldenSamples {
     try {
       RecordComponent[] parts = type.getRecordComponents();
       if (parts == null) {
-        throw new AssertionError("what is a sample of " + type + "?");
+        throw new AssertionError("missing sample definition for " + type + "?");
       }
       Class<?>[] types =
           Arrays.stream(parts).map(RecordComponent::getType).toArray(Class<?>[]::new);

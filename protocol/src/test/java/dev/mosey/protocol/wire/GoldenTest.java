@@ -32,14 +32,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The golden files are what the first release says between nodes and over HTTP. They are never
- * written again: whoever changes a form gives it a new version and reads the old one too. A new
- * form gets its file with {@code -Dmosey.golden.write=true} while it is absent.
+ * Checks compatibility with the first release's wire and HTTP formats, which the golden files
+ * record. Never regenerate a file: give a changed format a new version and keep reading the old
+ * one. {@code -Dmosey.golden.write=true} creates missing files for new formats.
  */
 class GoldenTest {
   private static final ObjectMapper CBOR = Json.mapper(new CBORFactory());
 
-  /** One form. */
+  /** A sample value and the name of the golden file to compare it with. */
   record Form(String name, Class<?> type, Object value) {
     @Override
     public String toString() {
@@ -83,7 +83,7 @@ class GoldenTest {
     assertThat(missing(golden, Json.MAPPER.readTree(Json.bytes(read)), "")).isEmpty();
   }
 
-  /** What of the golden form is absent or another now: fields and kinds may only be added. */
+  /** Lists the golden values that are missing or changed. Fields and subtypes may only be added. */
   private static List<String> missing(JsonNode golden, JsonNode now, String at) {
     List<String> missing = new ArrayList<>();
     if (golden.isObject() && now.isObject()) {

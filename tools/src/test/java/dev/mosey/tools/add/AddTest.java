@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * With a script in the place of ssh. Each machine is a folder, home of its user, whose {@code bin}
- * has what that machine says of itself; the script that is sent there really runs.
+ * Tests {@code moskey add} with a fake ssh. Each remote machine is a home directory whose {@code
+ * bin} holds stubs that report the machine's properties. The remote script runs for real.
  */
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
 class AddTest extends ToolTestBase {
@@ -185,7 +185,8 @@ class AddTest extends ToolTestBase {
     Files.delete(directory.resolve("pc7/invitation"));
     Files.writeString(
         directory.resolve("pc7/nodes"), "{\"items\":[{\"name\":\"pc7\",\"state\":\"down\"}]}");
-    script("pc7/bin/tar", "#!/bin/sh\nexit 1\n"); // Mosey is there: nothing is copied again
+    // Mosey is already installed, so tar must not run again.
+    script("pc7/bin/tar", "#!/bin/sh\nexit 1\n");
     assertThat(typist.types("moskey add pc7 --dry-run").out()).startsWith("pc7  can join: 8 cores");
     assertThat(directory.resolve("pc7/invitation")).doesNotExist();
     assertThat(typist.types("moskey add pc7").out()).startsWith("pc7  joined: 8 cores");
@@ -209,7 +210,7 @@ class AddTest extends ToolTestBase {
         .isEqualTo("pc1  failed: remote error: pc1 could not join: port 17355; open it\n");
   }
 
-  /** As people save them. */
+  /** The file has a BOM, CRLF line endings, comments and a duplicate. */
   @Test
   void machinesComeFromAFileToo() throws IOException {
     machine("pc1");
@@ -220,7 +221,7 @@ class AddTest extends ToolTestBase {
     assertThat(kept("asked").lines()).hasSize(2);
   }
 
-  /** What is typed is a name for ssh and never an option, or text for a shell. */
+  /** A destination must never be interpreted as an ssh option or as shell code. */
   @ParameterizedTest
   @ValueSource(
       strings = {

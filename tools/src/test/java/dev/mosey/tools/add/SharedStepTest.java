@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What is done on a machine that is added to a cluster which several people share. */
+/** Tests which step is chosen for a machine that is added to a multi-user cluster. */
 class SharedStepTest {
   private final Map<String, String> said =
       new HashMap<>(Map.of("user", "0", "systemd", "yes", "version", "moskey of Mosey 0.2"));

@@ -153,7 +153,7 @@ class ClientTest {
                   socket.getOutputStream().write(refusal);
                   socket.getInputStream().readAllBytes();
                 } catch (IOException closed) {
-                  // the tool has gone
+                  // The client has disconnected.
                 }
               });
       String url = "https://127.0.0.1:" + plain.getLocalPort();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With a script in the place of the node's reader, which keeps all that it is asked. */
+/** Tests {@code mosconf} with a fake configuration helper that records all requests. */
 class MosconfTest {
   private static final String QUESTIONS = "\n".repeat(11);
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With a script in the place of the node's reader, which keeps what it is asked. */
+/** Tests {@code setpe} with a fake configuration helper that records the last request. */
 class SetpeTest {
   private static final String HAS_TWO =
       """

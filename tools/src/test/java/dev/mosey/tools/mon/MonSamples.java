@@ -6,11 +6,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a node might say. */
+/** Sample API responses for the monitor tests. */
 final class MonSamples {
   static final Instant AT = Instant.parse("2030-01-01T12:00:00Z");
 
-  /** A little later than what is shown was said. */
+  /** The rendering time, shortly after the snapshot was taken. */
   static final Instant NOW = AT.plusMillis(500);
 
   private MonSamples() {}
@@ -68,7 +68,7 @@ final class MonSamples {
           'pause_seconds':0.0126,'reason':'balance','outcome':'moved'}\
           """);
 
-  /** Three nodes: one loaded, one blocked with a frozen process, one that does not answer. */
+  /** Returns three nodes: one loaded, one blocked with a frozen task, and one unreachable. */
   static ClusterSnapshot three() {
     JsonValue blocked =
         json(
@@ -90,7 +90,7 @@ final class MonSamples {
         List.of());
   }
 
-  /** Many nodes, each with work. */
+  /** Returns a cluster with one running task on each node. */
   static ClusterSnapshot fleet(int count) {
     List<JsonValue> nodes = new ArrayList<>();
     List<JsonValue> processes = new ArrayList<>();

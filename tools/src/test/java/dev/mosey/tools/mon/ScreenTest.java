@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whole screens, as text, against files; {@code -Dmosey.golden.write=true} writes them. */
+/**
+ * Compares rendered screens with golden files. {@code -Dmosey.golden.write=true} creates missing
+ * files.
+ */
 class ScreenTest {
   private static final Path FILES =
       Path.of(System.getProperty("mosey.root"), "tools/src/test/resources/dev/mosey/tools/mon");
@@ -217,7 +220,7 @@ class ScreenTest {
     ViewState list = FIRST.to(Page.PROCESSES).with(FIRST.look().nextOrder(Page.PROCESSES));
     ViewState some = list.with(list.top().filtered("crunch"));
     for (ViewState view : List.of(nodes, list, some)) {
-      // The quickest of many: others may want the processor as well.
+      // Take the fastest run, because other processes may compete for the CPU.
       long best = Long.MAX_VALUE;
       for (int i = 0; i < 40; i++) {
         long begun = System.nanoTime();

@@ -198,7 +198,7 @@ class NodeToolsTest extends ToolTestBase {
                 "mosctl: live migration is available; submit jobs with 'mosq submit --move live' to"
                     + " use it\n"));
     assertThat(typist.onTerminal().with("COLUMNS", "80").types("mosctl status").err())
-        .as("what the table has no room for")
+        .as("notes that do not fit in the table")
         .startsWith("mosctl: beta: unreachable since 2030-01-01T00:00:00\n");
     assertThat(typist.types("mosctl status --json").out()).isEqualTo(NODES + "\n");
     assertThat(typist.types("mosctl whois 10.0.0.5"))
@@ -240,7 +240,9 @@ class NodeToolsTest extends ToolTestBase {
     assertThat(node.asked().getLast().body()).isEqualTo("{\"deadline_seconds\":120}");
     node.on("POST /nodes/beta/shutdown", "{\"node\":\"beta\",\"message\":\"shuts down\"}");
     typist.types("mosctl shutdown beta");
-    assertThat(node.asked().getLast().body()).as("the node knows its drain").isEqualTo("{}");
+    assertThat(node.asked().getLast().body())
+        .as("the node uses its configured drain timeout")
+        .isEqualTo("{}");
     node.on("POST /nodes/beta/setspeed", "{\"node\":\"beta\",\"message\":\"speed 1.5\"}");
     assertThat(typist.types("mosctl setspeed 1.5 beta").out()).isEqualTo("beta: speed 1.5\n");
     assertThat(node.asked().getLast().body()).isEqualTo("{\"speed\":1.5}");

@@ -71,7 +71,7 @@ class EntryListTest extends ToolTestBase {
     assertThat(submit(latin).err()).startsWith("mosq: names:200001: ");
   }
 
-  /** It would be two tasks, for names that are none or somebody else's. */
+  /** Splitting at the newline would run two tasks on nonexistent or unrelated files. */
   @Test
   void aSingleNameOfFindWithALineEndIsNotTakenForTwo() throws IOException {
     Files.writeString(directory.resolve("list"), "./a\nb\0");

@@ -10,7 +10,7 @@ import dev.mosey.tools.Typist.Seen;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
-/** {@code mosq list} and what is like it. */
+/** Tests {@code mosq list} and the related listing subcommands. */
 class ListToolTest extends ToolTestBase {
   @Test
   void listsWhatWaitsWithPidFirstAndPriorityFifth() {
@@ -65,7 +65,7 @@ class ListToolTest extends ToolTestBase {
         + "],\"next\":\"n\"}";
   }
 
-  /** Of long rows less is read at once. */
+  /** The page limit shrinks when rows are large. */
   @Test
   void readsAboutAsManyBytesInEachPart() {
     String row = WAITS.replace("\"command\":[", "\"command\":[\"" + "b".repeat(1 << 20) + "\",");
@@ -74,7 +74,7 @@ class ListToolTest extends ToolTestBase {
     assertThat(typist.types("mosq listall -o quiet").out()).isEqualTo("alpha.17\nalpha.18\n");
   }
 
-  /** More would not fit into the memory of a tool. */
+  /** An unbounded list would exhaust the tool's heap. */
   @Test
   void aListWithoutEndIsCutAndSaysSo() {
     node.on("GET /jobs?scope=cluster&limit=500", page(500));

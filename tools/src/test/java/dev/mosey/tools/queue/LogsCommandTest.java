@@ -56,7 +56,7 @@ class LogsCommandTest extends ToolTestBase {
     }
     node.on(errors + "0&wait=20&seen=1", 200, output(0, "done", 1), "");
     assertThat(typist.types("mosq logs -f alpha.3.1 --json").out())
-        .as("its one value is what counts in the end")
+        .as("JSON contains only the final output after the rollback")
         .contains("\"one\\nzwei\\ndrei\\n\"");
   }
 
@@ -71,7 +71,9 @@ class LogsCommandTest extends ToolTestBase {
         "Mosey-Offset", Long.toString(offset), "Mosey-State", state, "Mosey-Truncated", "false");
   }
 
-  /** Each stream on the same of the reader's: a script that reads the output gets no more. */
+  /**
+   * The job's stdout and stderr stay separate, so a script that reads stdout sees no error output.
+   */
   @Test
   void readsBothStreamsOfAnArrayElementByElement() {
     node.on("GET /jobs/alpha.18", ARRAY);

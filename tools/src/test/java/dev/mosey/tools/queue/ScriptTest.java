@@ -120,7 +120,7 @@ class ScriptTest extends ToolTestBase {
     assertThat(JsonText.parse(node.asked().getLast().body()).has("name")).isFalse();
   }
 
-  /** Its interpreter gets what it would have got from an editor of Unix. */
+  /** The interpreter receives UTF-8 with LF line endings and no BOM. */
   @ParameterizedTest
   @CsvSource({"UTF-8, false", "UTF-8, true", "UTF-16LE, true", "UTF-16BE, true", "UTF-16LE, false"})
   void aScriptOfWindowsIsKeptAsOneOfUnix(String encoding, boolean marked) throws IOException {

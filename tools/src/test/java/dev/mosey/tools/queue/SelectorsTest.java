@@ -7,7 +7,7 @@ import dev.mosey.tools.Typist.Seen;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What stands for jobs on a command line. */
+/** Tests job selection on the command line: IDs, ranges, names, {@code last} and {@code all}. */
 class SelectorsTest extends ToolTestBase {
   @BeforeEach
   void prepareAnswers() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is typed by somebody who thinks of a shell. */
+/** Tests the errors and warnings for shell syntax in a command that runs without a shell. */
 class SlipsTest {
   @TempDir Path directory;
   private final FakeNode node = new FakeNode();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code mosq submit --in} brings to the node, and what it says of it. */
+/** Tests the input files that {@code mosq submit --in} uploads, and upload errors. */
 class SubmitInputsTest {
   @TempDir Path directory;
   private final FakeNode node = new FakeNode();

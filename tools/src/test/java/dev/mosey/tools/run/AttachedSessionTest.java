@@ -43,7 +43,7 @@ class AttachedSessionTest {
 
   @TempDir Path directory;
 
-  /** What a running node leaves for the tools of its user. */
+  /** Writes the run note through which the tools find a local node. */
   private void noteOf(String name, FakeNode node) throws IOException {
     Path run = Files.createDirectories(directory.resolve(".config/mosey/run"));
     Files.writeString(
@@ -69,7 +69,9 @@ class AttachedSessionTest {
     return new AttachFrame(kind, number, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Whether it came before the first sign of life was due: a node may be lost as early. */
+  /**
+   * True if the latch opens before the first heartbeat is due, since a node can fail that early.
+   */
   private static boolean cameSoon(CountDownLatch latch) {
     return came(latch, 4);
   }
@@ -107,7 +109,7 @@ class AttachedSessionTest {
               frame(AttachFrame.STDOUT, 3, "lo\n"),
               frame(AttachFrame.EXIT, 0, "{\"code\":7}")));
       assertThat(new Typist(directory).types("mosrun ./sim")).isEqualTo(new Seen(7, "hello\n", ""));
-      assertThat(soon).as("it has asked soon who else is there").isTrue();
+      assertThat(soon).as("the client listed the other nodes early").isTrue();
     }
   }
 

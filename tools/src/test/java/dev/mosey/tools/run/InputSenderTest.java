@@ -27,7 +27,7 @@ class InputSenderTest {
 
   @TempDir Path directory;
 
-  /** As a node does whose machine has lost its power: it takes nothing, and never says so. */
+  /** Simulates a node that lost power: the node stops reading but never closes the connection. */
   @Test
   @Timeout(120)
   void aNodeThatTakesNoMoreInputDoesNotHoldUpItsSuccessor() throws Exception {
@@ -38,7 +38,8 @@ class InputSenderTest {
       InputSender uplink =
           new InputSender(() -> client.send(Request.send("POST", "/x", "").streamed()), false);
       uplink.open();
-      uplink.taken(Long.MAX_VALUE); // else it waits for its window, and not for the connection
+      // Otherwise the sender would block on flow control instead of the socket.
+      uplink.taken(Long.MAX_VALUE);
       InputStream much = new ByteArrayInputStream(new byte[32 << 20]);
       Thread.ofPlatform().daemon().start(() -> uplink.pump(much, () -> false));
       Thread waits = asks(uplink);
@@ -47,13 +48,13 @@ class InputSenderTest {
       }
 
       Thread reset = Thread.ofPlatform().daemon().start(uplink::reset);
-      assertThat(reset.join(PATIENCE)).as("the connection is given up").isTrue();
+      assertThat(reset.join(PATIENCE)).as("reset closes the stalled connection").isTrue();
       assertThat(waits.join(PATIENCE)).isTrue();
       uplink.close();
     }
   }
 
-  /** Returns at once, unless something is being written. */
+  /** Starts a thread that exits immediately unless a write is in progress. */
   private static Thread asks(InputSender uplink) {
     return Thread.ofPlatform().daemon().start(() -> uplink.taken(0));
   }

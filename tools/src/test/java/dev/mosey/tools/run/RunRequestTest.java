@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the letters of {@code mosrun} ask a node for. */
+/** Tests how {@code mosrun} options map to the submit request. */
 class RunRequestTest extends ToolTestBase {
   private static final String NODES =
       "{\"items\":[{\"name\":\"alpha\",\"state\":\"up\"},{\"name\":\"beta\",\"state\":\"up\"},"
@@ -21,7 +21,7 @@ class RunRequestTest extends ToolTestBase {
   @BeforeEach
   void prepareAnswers() {
     node.on("GET /health", "{\"node\":\"alpha\"}").on("GET /nodes", NODES);
-    // What was asked for is known then, and nothing runs.
+    // Rejecting the submit records the request without running anything.
     node.on("POST /jobs", 422, "{\"title\":\"not today\"}");
   }
 
@@ -33,7 +33,7 @@ class RunRequestTest extends ToolTestBase {
     return JsonText.parse(node.asked().getLast().body());
   }
 
-  /** In what the request differs from that of {@code mosrun} without any option. */
+  /** Returns the fields that differ from the request of {@code mosrun} without options. */
   private String difference(JsonValue plain, String options) {
     JsonValue.Members difference = new JsonValue.Members();
     JsonValue asked = asked(options);
@@ -121,7 +121,7 @@ class RunRequestTest extends ToolTestBase {
         .isEqualTo("{\"name\":\"nightly\",\"resources\":{\"memory_mb\":500},\"lock\":true}");
     assertThat(difference(plain, "-l -m 1G -J own"))
         .isEqualTo("{\"name\":\"own\",\"resources\":{\"memory_mb\":1024}}");
-    // And hands them on to the next.
+    // The inherited options are also passed to the next nested mosrun.
     assertThat(asked("").get("env").text(RunRequest.OUTER)).isEqualTo(kept);
     assertThat(asked("-l").get("env").text(RunRequest.OUTER))
         .isEqualTo(kept.replace("\n--lock", ""));
@@ -155,7 +155,7 @@ class RunRequestTest extends ToolTestBase {
   @Test
   void whatMustRunWhereNothingCanBePackedRunsThereWithoutCheckpoints() {
     node.on("GET /nodes", NODES.replace("\"alpha\",", "\"alpha\",\"labels\":[\"live\"],"));
-    asked("-r beta"); // takes the answer without labels
+    asked("-r beta"); // Consumes the stubbed response without labels.
     assertThat(typist.types("mosrun -A 10 -r beta ./sim").err()).contains("-A has no effect");
     assertThat(JsonText.parse(node.asked().getLast().body()).text("move")).isEqualTo("never");
   }
@@ -164,11 +164,13 @@ class RunRequestTest extends ToolTestBase {
   @CsvSource({"10, 600", "0.5, 30", "90s, 90"})
   void whatIsCheckpointedIsAJobThatMovesLiveAndOutlivesItsHost(String every, int seconds) {
     node.on("GET /nodes", NODES.replace("\"up\"", "\"up\",\"labels\":[\"live\"]"));
-    asked("-r beta"); // takes the answer without labels
+    asked("-r beta"); // Consumes the stubbed response without labels.
     JsonValue asked = asked("-A " + every + " -C state");
     assertThat(asked.text("move")).isEqualTo("live");
     assertThat(asked.number("checkpoint_seconds")).isEqualTo(seconds);
     assertThat(asked.members()).doesNotContainKeys("attached", "node_loss");
-    assertThat(directory.resolve("state.1")).as("the file of what was refused").doesNotExist();
+    assertThat(directory.resolve("state.1"))
+        .as("checkpoint file of the rejected job")
+        .doesNotExist();
   }
 }

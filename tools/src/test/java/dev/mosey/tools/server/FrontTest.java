@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The native front, as built, with launchers that only say that they were called. */
+/** Tests the compiled native front end, with stub launchers that only print their arguments. */
 class FrontTest {
   private static final Path FRONT =
       Path.of(System.getProperty("mosey.root", ".."), "tools/target/native/sanitized-front");
@@ -106,7 +106,10 @@ class FrontTest {
     return new Seen(process.waitFor(), out, err);
   }
 
-  /** Where the front looks for a server; told by its second attempt to start one. */
+  /**
+   * Returns the server's socket path, which the front end passes to the stub server launcher on the
+   * second invocation.
+   */
   private Path socket() throws Exception {
     types("", "mosq", "list");
     types("", "mosq", "list");
@@ -129,7 +132,7 @@ class FrontTest {
     assertThat(types("", "mosixd", "status").out()).isEqualTo("java mosixd status\n");
   }
 
-  /** Else a caller's lock would be held for as long as the server lives. */
+  /** Otherwise the server would hold a caller's file lock until the server exits. */
   @Test
   void theServerHasNothingOpenThatItsFirstCallerHad() throws Exception {
     script("tool-server", "cd %s; ls -l /proc/$$/fd >fds; mv fds path\n".formatted(directory));
@@ -220,7 +223,7 @@ class FrontTest {
         .isEqualTo("java mosq logs alpha.1 --to d\n");
   }
 
-  /** The server would open its own. */
+  /** In the server, these paths would refer to the server's own descriptors. */
   @ParameterizedTest
   @ValueSource(strings = {"/dev/stdin", "/dev/fd/63", "--in=/dev/fd/63", "/proc/self/fd/0"})
   void whatOnlyTheCallersProcessCanOpenIsNotForwarded(String word) throws Exception {
@@ -247,7 +250,7 @@ class FrontTest {
     assertThat(types("", "../libexec/leaving")).isEqualTo(new Seen(status, "", tool + message));
   }
 
-  /** A server that says one frame and ends. */
+  /** Starts a server that sends one frame and disconnects. */
   private void serveOnce(byte[] frame) throws Exception {
     Path path = socket();
     ServerSocketChannel broken = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
@@ -305,7 +308,7 @@ class FrontTest {
     }
   }
 
-  /** What a scripted server says to the front of a program, and hears from it. */
+  /** A fake tool server through which a test exchanges frames with the front end. */
   private final class Scripted implements AutoCloseable {
     private final ServerSocketChannel listening;
     private SocketChannel front;
@@ -317,7 +320,7 @@ class FrontTest {
       listening.bind(UnixDomainSocketAddress.of(path));
     }
 
-    /** Takes the front's request, and obeys. */
+    /** Accepts the connection, then reads and acknowledges the request. */
     void obey() throws IOException {
       front = listening.accept();
       from = new DataInputStream(Channels.newInputStream(front));
@@ -334,7 +337,7 @@ class FrontTest {
       }
     }
 
-    /** The number of the signal that it is told next. */
+    /** Reads the number of the next forwarded signal. */
     int signal() throws IOException {
       int told = from.readInt();
       assertThat(told).isNegative();
@@ -361,8 +364,8 @@ class FrontTest {
   }
 
   private Process attached(String... command) throws IOException {
-    // What the build itself was told to ignore, as one in the background is, the front would
-    // ignore.
+    // Reset signal dispositions: the front end would inherit the signals that a background build
+    // ignores.
     ProcessBuilder builder = new ProcessBuilder("env", "--default-signal");
     builder.command().addAll(List.of(command));
     builder.environment().remove("XDG_RUNTIME_DIR");
@@ -379,7 +382,7 @@ class FrontTest {
     return new String(process.getInputStream().readNBytes(bytes), UTF_8);
   }
 
-  /** Asleep in a pipe; some kernels do not say where. */
+  /** True if the process is blocked on a pipe. Some kernels always report a wait channel of 0. */
   private static boolean isStuck(Process process) throws IOException {
     Path facts = Path.of("/proc/" + process.pid());
     String where = Files.readString(facts.resolve("wchan"));
@@ -410,7 +413,7 @@ class FrontTest {
       tools.obey();
       tools.says('o', "ready");
       assertThat(read(front, 5)).isEqualTo("ready");
-      tools.says('o', "y".repeat(600_000)); // more than the pipe takes
+      tools.says('o', "y".repeat(600_000)); // Exceeds the pipe's capacity.
       while (!isStuck(front)) {
         LockSupport.parkNanos(1_000_000);
       }
@@ -441,10 +444,12 @@ class FrontTest {
     }
   }
 
-  /** No shell could bring it back here, so that it goes on as soon as it has stopped. */
+  /** Without a job-control shell, the front end resumes immediately after suspending. */
   @Test
   void aKeyTypedRightAfterItGoesOnIsTheProgramsBeforeTheServerHasSaidSo() throws Exception {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "nothing here makes a terminal");
+    assumeTrue(
+        Files.isExecutable(Path.of("/usr/bin/script")),
+        "script(1) is required to create a terminal");
     try (Scripted tools = new Scripted()) {
       Process terminal = attached("script", "-qec", home + "/bin/mosrun cat", "/dev/null");
       tools.obey();
@@ -452,7 +457,7 @@ class FrontTest {
       tools.says('r', "");
       tools.says('z', "");
       while (tools.signal() != Signals.CONT) {
-        // The terminal may have got its size meanwhile.
+        // Skip any window size signals.
       }
       terminal.getOutputStream().write(CTRL_D);
       terminal.getOutputStream().flush();

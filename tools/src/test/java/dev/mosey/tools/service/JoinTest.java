@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Of a join that comes to nothing, nothing stays. A script is in the place of mosd. */
+/** Tests that a failed join leaves no key or data behind. A script replaces mosd. */
 class JoinTest {
   @TempDir Path directory;
   private final KeyMaterial key = TestKeys.material();
@@ -49,7 +49,7 @@ class JoinTest {
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /** Joins somebody who takes connections and says nothing. */
+  /** Joins through a seed that accepts connections but never responds. */
   private Seen join(String... options) throws IOException {
     try (ServerSocket seed = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       return join(seed.getLocalPort(), options);
@@ -78,7 +78,7 @@ class JoinTest {
     nothingStays();
   }
 
-  /** It would be refused when nobody looks any more. */
+  /** A daemon left running could be rejected later without the user noticing. */
   @Test
   void whoGetsNoAnswerInTimeIsEndedAndKeepsNothing() throws IOException {
     mosd("exec sleep 100\n");
@@ -93,7 +93,7 @@ class JoinTest {
         .allSatisfy(child -> assertThat(child.onExit()).succeedsWithin(Duration.ofSeconds(30)));
   }
 
-  /** A node that remembers members does not end by itself. */
+  /** A daemon that remembers cluster members keeps running after this error. */
   @Test
   void whoFindsAnotherKeyThereIsToldAtOnce() throws IOException {
     mosd(

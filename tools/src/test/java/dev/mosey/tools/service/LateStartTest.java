@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A daemon that says why it is not ready. A script is in the place of mosd. */
+/** Tests that {@code mosixd start} reports why a daemon is not ready. A script replaces mosd. */
 class LateStartTest {
   private static final String START = "mosixd start --local 1 --patience 100ms";
 
@@ -40,7 +40,10 @@ class LateStartTest {
     Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
-  /** Starts it, and looks again once it has said all. */
+  /**
+   * Starts the daemon, waits until all of its output is written, and returns the result of another
+   * start command.
+   */
   private Seen late() throws IOException {
     Path said = directory.resolve("state/mosey/said");
     Files.deleteIfExists(said);

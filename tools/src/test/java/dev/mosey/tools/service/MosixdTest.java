@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With a script in the place of mosd, which leaves the note that mosd leaves when it is ready. */
+/** Tests {@code mosixd} with a fake mosd script that writes the run note of a ready daemon. */
 class MosixdTest {
   private static final String SCRIPT =
       """
@@ -428,7 +428,10 @@ class MosixdTest {
     assertThat(pid("beta")).isEqualTo(before);
   }
 
-  /** The first comes back when the last is asked, and all who come back at once are back then. */
+  /**
+   * The first node restarts only when the last receives its request, so a sequential restart would
+   * time out.
+   */
   @Test
   void nodesThatKnowTheirNextSettingsAreRestartedSideBySide() throws IOException {
     typist.types("mosixd start --local 2");
@@ -475,7 +478,9 @@ class MosixdTest {
     assertThat(seen.err()).contains("not now").contains("hint: later");
   }
 
-  /** The invited would look for it there, and it would wait for them here. */
+  /**
+   * Otherwise invited nodes would connect to the new address while the node listens on the old one.
+   */
   @Test
   void whoWasOpenedToOthersStaysSoAlsoWhenNobodyHasSeenItComeBack() throws IOException {
     new KeyDirectory(directory.resolve(".config/mosey")).write(TestKeys.material());
@@ -561,7 +566,7 @@ class MosixdTest {
                 hint: run 'mosixd start' to start all your nodes
                 """));
     assertThat(typist.types("mosixd stop").status()).isZero();
-    // Two of three are a cluster: then it is only slow.
+    // Two of three nodes form a quorum, so beta is only reported as still starting.
     assertThat(typist.types("mosixd start --local 3 --patience 100ms").status()).isEqualTo(1);
     assertThat(typist.types("mosixd stop gamma").status()).isZero();
     assertThat(typist.types("mosixd start beta --patience 100ms").err())

@@ -12,7 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The very calls that programs make which know Slurm, and what they read in the answers. */
+/**
+ * Replays the commands that Slurm clients such as Nextflow and Snakemake run, and checks the output
+ * that they parse.
+ */
 class SlurmClientsTest extends ToolTestBase {
   private static final String ARRAY =
       "{\"id\":\"alpha.18\",\"job\":\"alpha.18\",\"name\":\"sweep\",\"state\":\"running\","
@@ -94,7 +97,7 @@ class SlurmClientsTest extends ToolTestBase {
             18804355691_2 CD
             18804355691_3 R
             """);
-    // Where a queue is set, it asks after that alone.
+    // With a queue configured, Nextflow queries only that partition.
     assertThat(
             runs("squeue", "--noheader", "-o", "%i %t", "-t", "all", "-p", "main", "-u", "ann")
                 .out())
@@ -217,7 +220,7 @@ class SlurmClientsTest extends ToolTestBase {
             main      up    infinite   1      mix    beta
             """);
     assertThat(typist.types("sinfo -h -p main -o %R:%D").out()).isEqualTo("main:1\n");
-    // Toil chooses one by these.
+    // Toil selects a partition by these columns.
     assertThat(runs("sinfo", "-a", "-o", "%P %G %l %p %c %m").out())
         .endsWith("\nmain (null) infinite 1 4 N/A\n");
     assertThat(typist.types("sinfo -h -n alpha -o %n:%c").out()).isEqualTo("alpha:4\n");

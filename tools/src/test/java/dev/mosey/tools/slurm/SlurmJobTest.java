@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SlurmJobTest {
 
-  /** The rows without a cause are answers of older nodes. */
+  /** Rows without a cause represent responses from older nodes. */
   @ParameterizedTest
   @CsvSource({
     "time_limit,        any text,                          TO",

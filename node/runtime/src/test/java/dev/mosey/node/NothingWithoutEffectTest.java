@@ -37,16 +37,16 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * What can be set is read, and what can be said is said, by the code that is shipped: found in its
- * class files, so that what only tests use counts as nothing.
+ * Checks that production code reads every setting and tune, and constructs every message type.
+ * Scans only the production class files, so uses in tests do not count.
  */
 class NothingWithoutEffectTest {
-  /** What the first release understood and nobody says. */
+  /** Message types from the first release that are no longer sent. */
   private static final Set<String> FORMS_OF_OLD = Set.of("Orders$Order$PleaseMove");
 
   private static final List<ClassModel> CLASSES = new ArrayList<>();
 
-  /** Fields and methods, as {@code dev/mosey/A.name}, that are used by other classes. */
+  /** The fields and methods that other classes reference, as {@code dev/mosey/A.name}. */
   private static final Set<String> USED = new HashSet<>();
 
   private static final Set<String> TEXTS = new HashSet<>();
@@ -106,7 +106,7 @@ class NothingWithoutEffectTest {
         .isEmpty();
   }
 
-  /** By its name in the file, and then by whoever acts on it. */
+  /** Each key must appear in the code, and each component of a settings record must be used. */
   @Test
   void everySettingIsRead() {
     Config own = ConfigFactory.parseResources("reference.conf").resolve().getConfig("mosd");
@@ -133,7 +133,7 @@ class NothingWithoutEffectTest {
     assertThat(unread).isEmpty();
   }
 
-  /** Whether a record does something with a member of its own but keep it and give it away. */
+  /** True if a method of the record, other than a constructor or the accessor, uses the member. */
   private static boolean isUsedBy(ClassModel record, String member) {
     return record.methods().stream()
         .filter(method -> !List.of("<init>", member).contains(method.methodName().stringValue()))
@@ -147,7 +147,7 @@ class NothingWithoutEffectTest {
                         && call.name().equalsString(member));
   }
 
-  /** Commands, events, effects and messages: one of several of a sealed kind. */
+  /** Covers commands, events, effects and messages: every record that implements a sealed type. */
   @Test
   void everythingThatIsUnderstoodIsSaid() {
     Set<String> kinds = new HashSet<>();

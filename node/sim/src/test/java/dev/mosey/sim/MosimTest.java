@@ -158,7 +158,7 @@ class MosimTest {
     assertThat(points).hasSize(4);
     for (int workload = 0; workload < 4; workload += 2) {
       assertThat(points.get(workload).get("moves_per_task").get("mean").asDouble())
-          .as("a larger differential moves less")
+          .as("a larger differential causes fewer migrations")
           .isGreaterThan(points.get(workload + 1).get("moves_per_task").get("mean").asDouble());
     }
     assertThat(Files.readString(svg))
@@ -185,7 +185,7 @@ class MosimTest {
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: cpu is missing");
   }
 
-  /** Recorded on a real cluster of two nodes: one array, one that failed, one cancelled. */
+  /** The history comes from a real two-node cluster: an array, a failed job and a cancelled job. */
   @Test
   void replaysTheHistoryOfARealCluster(@TempDir Path folder) throws IOException {
     Path day = folder.resolve("history.csv");
@@ -195,7 +195,7 @@ class MosimTest {
     assertThat(run("run", "--trace", day.toString(), "--policy", "oracle")).isZero();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("2 nodes, 7 tasks")
-        .as("the last long one was submitted 2.517 s after the first and used 1.741 s")
+        .as("the last long task was submitted 2.517 s after the first and used 1.741 " + "s")
         .contains("4.26")
         .contains("no CPU time was recorded: 1\n");
     out.reset();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A node that has lost a part ends; one that ends on purpose says nothing. */
+/** Tests that a failed actor terminates the node, and that actors may stop during a shutdown. */
 class ActorWatchdogTest {
   private static ActorTestKit kit;
   private final BlockingQueue<String> said = new LinkedBlockingQueue<>();
@@ -38,7 +38,7 @@ class ActorWatchdogTest {
               if (word.equals("stop")) {
                 return Behaviors.stopped();
               }
-              throw new IllegalStateException("as the test wants it");
+              throw new IllegalStateException("injected failure");
             }));
   }
 

@@ -86,7 +86,7 @@ class ConfigureMainTest {
         """);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
     assertThat(asks("{'set': {'mosd.seed': ['c:3'], 'mosd.slots': '4'}}").path("faults")).isEmpty();
-    // Where the old name was, an empty line is left.
+    // Removing the old setting name leaves a blank line.
     assertThat(Files.readString(file).replaceAll("\n +\n", "\n"))
         .isEqualTo(
             """

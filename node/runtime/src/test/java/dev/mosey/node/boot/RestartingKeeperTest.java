@@ -39,7 +39,7 @@ class RestartingKeeperTest {
         new RestartingKeeper(null, onEnd -> counting(), why -> {}, WorkloadCgroups.none("none"))) {
       Await.until(PATIENCE, "heartbeats", () -> heartbeats.get() >= 3);
       keeper.heartbeat();
-      Await.until(PATIENCE, "the start is over", () -> !beatsByItself());
+      Await.until(PATIENCE, "the startup heartbeat thread exits", () -> !beatsByItself());
       int before = heartbeats.get();
       keeper.heartbeat();
       assertThat(heartbeats).hasValue(before + 1);

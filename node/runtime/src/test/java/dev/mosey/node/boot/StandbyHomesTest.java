@@ -35,7 +35,7 @@ final class StandbyHomesTest {
           .filteredOn(node -> !node.value().equals("delta"))
           .isEqualTo(StandbyHomes.order(home, fewer));
     }
-    // 250 each; 60 is more than four standard deviations.
+    // The mean is 250 homes per node, and 60 is more than four standard deviations.
     assertThat(counts.values()).hasSize(4).allMatch(count -> Math.abs(count - HOMES / 4) < 60);
   }
 }

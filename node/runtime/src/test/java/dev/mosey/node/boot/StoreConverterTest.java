@@ -63,7 +63,7 @@ final class StoreConverterTest {
               new PrintStream(PrintStream.nullOutputStream(), true, UTF_8),
               printing,
               daemon -> {
-                throw new IllegalStateException("no daemon was asked for");
+                throw new IllegalStateException("the daemon must not start");
               });
       return exit + "\n" + err.toString(UTF_8);
     }

@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What the proofs do to a node happens, and only where it is asked for. */
+/** Tests that the fault injectors duplicate, delay and crash only as configured. */
 class UnsafeTest {
   private record First() {}
 

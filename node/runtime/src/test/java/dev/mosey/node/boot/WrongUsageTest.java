@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
-/** The programs of a node that are typed wrong, without a process for each. */
+/** Tests the usage errors of mosd and mos_checkconf in-process. */
 class WrongUsageTest {
   @TempDir Path directory;
 

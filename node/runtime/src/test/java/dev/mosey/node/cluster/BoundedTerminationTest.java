@@ -46,7 +46,7 @@ class BoundedTerminationTest {
   void aStreamThatStallsIsCutAndTheSystemEnds() throws Exception {
     CompletableFuture<Done> stream =
         Source.<Done>never().runWith(Sink.ignore(), system).toCompletableFuture();
-    // As the remoting of Pekko 1.7 does: the system does not end before the stream has.
+    // Mimics the remoting of Pekko 1.7, which blocks termination until its stream completes.
     beforeTheEnd(stream.handle((done, cut) -> Done.getInstance()));
     BoundedTermination.bound(system, () -> {});
     system.terminate();

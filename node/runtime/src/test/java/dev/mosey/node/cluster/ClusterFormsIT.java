@@ -30,10 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nodes find each other, find each other again, and let nobody in who does not belong. */
+/** Tests that nodes form a cluster, rejoin after restarts and reject nodes that do not belong. */
 @ExtendWith(ClusterLogs.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // The slowest test class starts first, so that it does not prolong the build.
 final class ClusterFormsIT {
   private static final Set<String> ALL = Set.of("alpha", "beta", "gamma");
   private static final Duration SATURATED = Duration.ofSeconds(15);
@@ -133,7 +133,7 @@ final class ClusterFormsIT {
     List<Integer> before = members.stream().map(node -> node.written().length()).toList();
     try {
       for (int i = 0; i < 2 * Runtime.getRuntime().availableProcessors(); i++) {
-        // At the priority that bodies have.
+        // Use the same nice value as workloads.
         busy.add(new ProcessBuilder("nice", "-n", "10", "sh", "-c", "while :; do :; done").start());
       }
       long until = System.nanoTime() + SATURATED.toNanos();
@@ -199,14 +199,14 @@ final class ClusterFormsIT {
                   + seed
                   + " belongs to a cluster with another key")
           .contains("hint: " + JoinReasons.hint(Cause.WRONG_KEY));
-      // With its own there, it joins them, though they answer later.
+      // The node joins a peer with the same key, even if that peer responds later.
       TestNode friend = strangers.node("friend").start().awaitUp();
       friend.sigstop();
-      // Slowly, so that a busy machine has time for the answer.
+      // Probe slowly, so that the response arrives in time on a busy machine.
       stranger.set("cluster.knock-interval", "2s").start().awaitLine("event=other-key");
       friend.sigcont();
       strangers.awaitUp(2);
-      // Whoever was in there waits for its own, however slow that is.
+      // A former member keeps waiting for its own cluster instead of exiting.
       stranger.terminate();
       assertThat(stranger.awaitExit()).isZero();
       friend.sigstop();

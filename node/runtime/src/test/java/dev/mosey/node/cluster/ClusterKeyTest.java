@@ -84,13 +84,13 @@ final class ClusterKeyTest {
     assertThat(key.token()).isEqualTo(first.token());
     assertThat(ClusterKey.open(keys).accepted()).containsExactly(first.id());
 
-    // Within the same second as the one before.
+    // The order holds even for keys that are created within the same second.
     KeyMaterial second = key.makeNext();
     assertThat(second).isGreaterThan(first);
     assertThat(second.token()).isNotEqualTo(first.token());
   }
 
-  /** Certificates with a short and with a long year, and with lengths of each form. */
+  /** Covers two-digit and four-digit years, and each form of DER length. */
   @Test
   void theCertificateIsWhatOtherProgramsUnderstand() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -138,7 +138,8 @@ final class ClusterKeyTest {
                 plain
                     .getOutputStream()
                     .write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                // At most an alert comes back; the server must not have taken a byte for its own.
+                // At most a TLS alert comes back. The server must not read any byte as application
+                // data.
                 plain.getInputStream().readAllBytes();
               }
               heard.join();
@@ -151,7 +152,7 @@ final class ClusterKeyTest {
     return server.getLocalPort();
   }
 
-  /** Takes one connection, reads one byte and answers with the next number. */
+  /** Accepts one connection, reads one byte and replies with that value plus one. */
   private CompletableFuture<Integer> serve() {
     return CompletableFuture.supplyAsync(
         () -> {

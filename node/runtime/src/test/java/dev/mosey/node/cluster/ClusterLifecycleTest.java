@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ClusterLifecycleTest {
   @TempDir Path directory;
 
-  /** Its interface is open by then: a job that waits for one of beta must not be refused. */
+  /** The API is already open at this point, and must accept a job that depends on a job of beta. */
   @Test
   void knowsWhomItHasMetBeforeItLooksForThem() {
     Map<String, Object> flags =

@@ -96,7 +96,7 @@ final class ClusterTransportTest {
     List<Part> parts = EnvelopeAssembler.of(1, WireCodec.encode(sent), BYTES_MOST - 512);
     EnvelopeAssembler receiver = new EnvelopeAssembler();
     List<byte[]> whole = new ArrayList<>();
-    // In any order, one of them twice, and another sender's between them.
+    // Deliver the parts in reverse order, interleaved with parts from another sender.
     for (Part part : parts.reversed()) {
       byte[] letter = WireCodec.encode(new Envelope(ALPHA, ALPHA.node(), part));
       assertThat(letter.length).isLessThanOrEqualTo(BYTES_MOST);
@@ -126,7 +126,7 @@ final class ClusterTransportTest {
     assertThat(office.counters().sent().sum()).isEqualTo(before);
   }
 
-  /** The endpoint starts in its own time. */
+  /** Retries, because the endpoint actor starts asynchronously. */
   private void sendUntilSent(Output output) {
     while (office.counters().sent().sum() == 0) {
       office.send(BETA, output);
@@ -179,7 +179,7 @@ final class ClusterTransportTest {
     Envelope read = WireCodec.decode(cbor.writeValueAsBytes(tree));
     assertThat((Report) read.message())
         .isEqualTo(new Report(ALPHA, 5, books(), List.of(report.guests().get(1)), true, 0))
-        .as("what was left out may still be there")
+        .as("the skipped guest may still exist")
         .returns(true, Report::partial);
     assertThat(new Report(ALPHA, 5, books(), report.guests()).partial()).isFalse();
     ((ObjectNode) tree.at("/message")).put("m", "farewell/1");

@@ -44,7 +44,9 @@ class DuplicateNodeDetectorTest {
     comes(0);
     namesakes.answered(GAMMA, 0);
     assertThat(comes(PATIENCE)).isEqualTo(Verdict.RIVAL);
-    assertThat(comes(PATIENCE + 1)).as("it may have died since").isEqualTo(Verdict.ASK);
+    assertThat(comes(PATIENCE + 1))
+        .as("the member may have died since responding")
+        .isEqualTo(Verdict.ASK);
     assertThat(comes(2 * PATIENCE + 2)).isEqualTo(Verdict.SUCCESSOR);
   }
 

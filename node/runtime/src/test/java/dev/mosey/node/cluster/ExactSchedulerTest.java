@@ -66,11 +66,11 @@ class ExactSchedulerTest {
     long other = ExactScheduler.due(second / 4, 40 * second + second / 4 + 99, 40 * second);
     assertThat(one).isEqualTo(other).isEqualTo(40 * second + second / 2);
     assertThat(ExactScheduler.due(second / 3, 40 * second + 7, 40 * second))
-        .as("any other interval is kept as it is")
+        .as("other intervals are not aligned")
         .isEqualTo(40 * second + second / 3);
     SchedulerTask again = () -> {};
     assertThat(ExactScheduler.delay(again, second, 40 * second + 7))
-        .as("what Pekko's cluster repeats")
+        .as("periodic task of Pekko Cluster")
         .isEqualTo(second - 7);
     assertThat(ExactScheduler.delay(() -> {}, second, 40 * second + 7)).isEqualTo(second);
   }

@@ -62,7 +62,7 @@ final class JoinPolicyTest {
     assertThat(JoinPolicy.decide(beta, Map.of(ALPHA, INSIDE))).isEqualTo(new Step.Join(ALPHA));
     Standing early = new Standing(BETA, false, Set.of(), 1, false, true, false);
     assertThat(JoinPolicy.decide(early, Map.of()))
-        .as("they may be back")
+        .as("the other nodes may have returned")
         .isEqualTo(new Step.Wait());
   }
 

@@ -18,7 +18,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.Test;
 
 class PekkoConfigTest {
-  /** Pekko looks at an idle link every tenth of the time after which it is given up. */
+  /** Pekko checks an idle connection at intervals of one tenth of the quarantine timeout. */
   @Test
   void aLinkThatNobodyUsesIsClosed() {
     Config artery =
@@ -67,7 +67,7 @@ class PekkoConfigTest {
         .doesNotContain("JacksonCborSerializer", "ClusterShardingMessageSerializer");
   }
 
-  /** What an actor system with this configuration has made. */
+  /** Returns the names of the serializers that an actor system creates with this configuration. */
   private static Set<String> serializers(Config config) {
     ActorSystem system = ActorSystem.create("serializers", config);
     try {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes that remoting does not bring together, and firewalls between them. */
+/** Tests direct probes between two nodes that remoting cannot connect, including blocked ports. */
 class ReachabilityProbeTest {
   private static final HostId ALPHA = new HostId(NodeName.of("alpha"), 1);
   private static final NodeName BETA = NodeName.of("beta");
@@ -89,7 +89,7 @@ class ReachabilityProbeTest {
     assertThat(heard).containsExactly("alpha at " + ownAddress());
   }
 
-  /** It could not join either, so it must not give its cluster up. */
+  /** The probed node could not join the sender, so it must not leave its own cluster. */
   @Test
   void whoCantReachTheVisitorSaysSoAndHearsNothing() throws IOException {
     own.close();

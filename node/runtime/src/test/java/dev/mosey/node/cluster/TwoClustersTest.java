@@ -28,7 +28,7 @@ import org.apache.pekko.remote.artery.ArteryTransport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two clusters that removed each other while both lived: remoting drops all between them. */
+/** Tests recovery after two live nodes remove each other and remoting drops all their traffic. */
 final class TwoClustersTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
@@ -65,7 +65,7 @@ final class TwoClustersTest {
     }
   }
 
-  /** As it is after a removal, before the other side can hear of it. */
+  /** Quarantines the member as a removal does, before the other side can learn of the removal. */
   private static void quarantine(ActorSystem<?> by, Member other) {
     RARP remoting = (RARP) RARP.get(by);
     ((ArteryTransport) remoting.provider().transport())
@@ -76,10 +76,10 @@ final class TwoClustersTest {
   @Test
   void oneOfThemGivesWayAndTheyAreOneAgain() throws IOException {
     ClusterLifecycle alpha = begin(ALPHA);
-    await("alpha to found", Set.of(ALPHA), alpha);
+    await("alpha to form a cluster", Set.of(ALPHA), alpha);
     ClusterLifecycle beta = begin(BETA, alpha.view().nodes().get(ALPHA).address());
     try {
-      await("them to meet", BOTH, alpha, beta);
+      await("beta to join", BOTH, alpha, beta);
       ActorSystem<?> stays = alpha.system();
       ActorSystem<?> gives = beta.system();
       Member one = Cluster.get(stays).selfMember();
@@ -93,7 +93,7 @@ final class TwoClustersTest {
           "alpha to remove beta",
           () -> alpha.view().members().equals(Set.of(ALPHA)) || !gives.equals(beta.system()));
 
-      await("them to be one again", BOTH, alpha, beta);
+      await("the clusters to merge", BOTH, alpha, beta);
       assertThat(alpha.system()).isSameAs(stays);
       assertThat(beta.system()).isNotSameAs(gives);
     } finally {

@@ -42,7 +42,8 @@ final class SettingsLoaderTest {
     flags.put("bind-host", "0.0.0.0");
     assertThat(load(null).network().loopback()).isFalse();
     assertThat(problems.refusals()).isEmpty();
-    flags.put("host", "2130706433"); // 127.0.0.1 by another name, as Debian's 127.0.1.1 has one
+    // An alias of 127.0.0.1, like Debian's host name for 127.0.1.1.
+    flags.put("host", "2130706433");
     load(null);
     assertThat(problems.refusals())
         .singleElement()

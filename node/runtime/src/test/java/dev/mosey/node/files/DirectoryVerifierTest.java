@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two nodes with different boot ids, as on a real network file system. */
+/**
+ * Tests shared-directory detection between two nodes with different boot ids, as on a real network
+ * file system.
+ */
 class DirectoryVerifierTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
@@ -40,7 +43,7 @@ class DirectoryVerifierTest {
   private final DirectoryVerifier alpha = verifier(ALPHA);
   private final DirectoryVerifier beta = verifier(BETA);
 
-  /** The directory that beta has under the path of alpha's. */
+  /** The directory that beta sees at the path of alpha's directory. */
   private Path onBeta;
 
   private boolean isConnected = true;

@@ -33,7 +33,7 @@ class AccessCheckTest {
   private static final Path ROOT = Path.of(System.getProperty("mosey.root"));
   private static final NodeName ALPHA = NodeName.of("alpha");
 
-  /** How the table of requests is filled. */
+  /** Matches a route registration in the gateway's source code. */
   private static final Pattern ENTRY =
       Pattern.compile("\\.on\\(\\s*\"([A-Z]+)\",\\s*\"([^\"]+)\"", Pattern.DOTALL);
 
@@ -55,7 +55,7 @@ class AccessCheckTest {
   void fillTheTable() {
     for (String entry : AccessCheck.NEEDED.keySet()) {
       String[] words = entry.split(" ");
-      // Fixed segments go before variable ones.
+      // Register literal paths before wildcard paths.
       if (!words[1].contains("*")) {
         api.on(words[0], words[1], this::obey);
       }
@@ -74,7 +74,7 @@ class AccessCheckTest {
     access = new AccessCheck(api, everywhere, AccessCheckTest::job, "bob", audit);
   }
 
-  /** alpha.1 is ann's, and runs on alpha, which is bob's machine. */
+  /** Looks up a job. Only alpha.1 exists; it belongs to ann and runs on alpha, which bob owns. */
   private static CompletableFuture<Optional<JobView>> job(ProcessId id) {
     String json =
         "{\"id\":\"alpha.1\",\"user\":\"ann\",\"host\":\"alpha\",\"state\":\"running\","

@@ -40,16 +40,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The home knows the job; no host has a program of it. */
+/** Tests attaching to a job that the home knows but no host is running. */
 class AttachedApiTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
   private static final Map<String, String> RUNNING =
       Map.of("id", "alpha.1", "state", "running", "host", "alpha");
 
-  /** Who still looks for a program asks more often than this. */
+  /** Longer than the interval between job lookups while the API searches for a workload. */
   private static final long QUIET_NANOS = Duration.ofMillis(1_500).toNanos();
 
-  /** The job's home is another node: nothing is announced here. */
+  /** A home actor that reports no changes, as if another node were the job's home. */
   private static final ActorRef<Home.Command> ELSEWHERE =
       KIT.spawn(
           Behaviors.receiveMessage(
@@ -113,11 +113,11 @@ class AttachedApiTest {
             .get(10, TimeUnit.SECONDS)
             .entity()
             .getDataBytes()
-            .runWith(Sink.head(), KIT.system()) // takes one sign of life and leaves
+            .runWith(Sink.head(), KIT.system()) // Read one keep-alive, then disconnect.
             .toCompletableFuture()
             .get(10, TimeUnit.SECONDS);
     assertThat(alive.size()).isPositive();
-    Await.until(Duration.ofSeconds(20), "nobody asks any more", this::isQuiet);
+    Await.until(Duration.ofSeconds(20), "job lookups stop", this::isQuiet);
   }
 
   private boolean isQuiet() {
@@ -167,7 +167,9 @@ class AttachedApiTest {
               .toCompletableFuture()
               .get(10, TimeUnit.SECONDS);
       assertThat(answer.status().intValue()).isEqualTo(204);
-      assertThat(tried).as("a home without power would keep it waiting").containsExactly("beta");
+      assertThat(tried)
+          .as("contacting a powered-off home would block the search")
+          .containsExactly("beta");
     }
   }
 }

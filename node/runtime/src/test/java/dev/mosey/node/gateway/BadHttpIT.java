@@ -25,7 +25,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** Whatever is wrong with a request: one line, a hint, the right status, and nothing changes. */
+/**
+ * Tests that every invalid request gets the right status, a one-line error and a hint, and changes
+ * no state.
+ */
 @ExtendWith(ClusterLogs.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class BadHttpIT {
@@ -35,17 +38,17 @@ final class BadHttpIT {
   private static final String NO_BLOB = "{\"sha256\":\"" + "0".repeat(64) + "\",\"bytes\":1}";
   private static TestCluster cluster;
 
-  /** What there was before the first of {@link #CASES}, which run one after the other. */
+  /** The node's state before the first of {@link #CASES}, which run sequentially. */
   private static String before;
 
   /**
-   * A request and what must come of it.
+   * An invalid request and its expected response.
    *
-   * @param request method and path below {@code /mosey/v1}; a path that begins with two slashes is
-   *     absolute
-   * @param body text, or null for none
-   * @param headers beside the token
-   * @param title what the line must say
+   * @param request the method and the path below {@code /mosey/v1}; a path that begins with two
+   *     slashes is absolute
+   * @param body the request body, or null for none
+   * @param headers the headers to send in addition to the token
+   * @param title text that the error's title must contain
    */
   private record Bad(
       String request, String body, Map<String, String> headers, int status, String title) {
@@ -67,7 +70,7 @@ final class BadHttpIT {
 
   static final List<Bad> CASES =
       List.of(
-          // No JSON, or the wrong one.
+          // Malformed JSON, or JSON that does not match the schema.
           bad(
               "POST /jobs",
               "{\"command\":",
@@ -107,7 +110,7 @@ final class BadHttpIT {
           bad("POST /processes/alpha.1/migrate", "{}", 400, "no migration target given"),
           bad("PATCH /tunes", "{}", 400, "no tuning parameter given"),
           bad("PATCH /tunes", "[\"differential\"]", 400, "no tuning parameter given"),
-          // Understood, and refused.
+          // Well-formed requests that fail validation.
           bad("POST /jobs", "{\"command\":[],\"cwd\":\"/\"}", 422, "no command given"),
           bad("POST /jobs", "{\"command\":[\"a\"]}", 422, "working directory"),
           bad("POST /jobs", submit("\"array\":\"9-1\""), 422, "9-1"),
@@ -140,7 +143,7 @@ final class BadHttpIT {
           bad("POST /processes/alpha.1/migrate", "{\"target\":\"continue\"}", 409, "frozen"),
           bad("PATCH /tunes", "{\"differential\":\"-9\"}", 422, "differential"),
           bad("PATCH /tunes", "{\"diferential\":\"0.3\"}", 422, "diferential"),
-          // Unknown places, verbs, methods.
+          // Unknown resources, actions and methods.
           bad("GET /nothing", null, 404, "no such route: /mosey/v1/nothing"),
           bad("GET //nothing", null, 404, "no such route: /nothing"),
           bad("GET //mosey/v2/jobs", null, 404, "no such route: /mosey/v2/jobs"),
@@ -177,7 +180,7 @@ final class BadHttpIT {
           bad("POST //metrics", null, 405, "POST is not allowed"),
           bad("PUT //cluster/members/x", null, 405, "PUT is not allowed"),
           bad("POST /blobs", "x", 405, "POST is not allowed"),
-          // Ids, numbers and words.
+          // Invalid ids and query parameters.
           bad("GET /jobs/seventeen", null, 400, "'seventeen'"),
           bad("GET /jobs/alpha.0", null, 400, "alpha.0"),
           bad("GET /jobs/alpha.99999999999999999999", null, 400, "invalid ID"),
@@ -205,7 +208,7 @@ final class BadHttpIT {
           bad("GET /moves?limit=0", null, 400, "'limit'"),
           bad("GET /moves?id=x", null, 400, "'x'"),
           bad("GET /tunes?name=x", null, 400, "unknown query parameter 'name'"),
-          // Who asks, and how.
+          // Authentication, headers and body size.
           bad(
               "GET /jobs",
               null,
@@ -256,7 +259,7 @@ final class BadHttpIT {
     return cluster.node("alpha").http();
   }
 
-  /** What no bad request may change. */
+  /** Returns a snapshot of the state that invalid requests must not change. */
   private static String state() {
     JsonNode jobs = http().get("/jobs?ended=true").json();
     JsonNode node = http().get("/nodes/alpha").json();
@@ -285,7 +288,7 @@ final class BadHttpIT {
 
   @ParameterizedTest(name = "{0}")
   @FieldSource("CASES")
-  @Order(1) // Each lists all jobs, of which the other tests leave many.
+  @Order(1) // Runs first: each case lists all jobs, and the other tests create many.
   void isRefusedWithOneLineAndAHintAndChangesNothing(Bad bad) {
     if (before == null) {
       before = state();
@@ -296,7 +299,7 @@ final class BadHttpIT {
 
     assertThat(answer.status()).as(answer.text()).isEqualTo(bad.status());
     assertThat(answer.headers()).containsEntry("Content-Type", "application/problem+json");
-    // RFC 9110 demands them, sections 11.6.1 and 15.5.6.
+    // RFC 9110 requires these headers (sections 11.6.1 and 15.5.6).
     assertThat(answer.headers().containsKey("WWW-Authenticate")).isEqualTo(bad.status() == 401);
     assertThat(answer.headers().containsKey("Allow")).isEqualTo(bad.status() == 405);
     isAProblem(bad.status(), bad.title(), answer.json());
@@ -304,7 +307,9 @@ final class BadHttpIT {
     assertThat(cluster.node("alpha").written()).doesNotContain("event=request-failed", "\tat ");
   }
 
-  /** What is no HTTP at all, byte by byte. */
+  /**
+   * Sends raw bytes, which need not be valid HTTP, checks the status and returns the error body.
+   */
   private static JsonNode raw(String request, int status) throws IOException {
     String[] address = http().url().substring("http://".length()).split(":");
     try (Socket socket = new Socket(address[0], Integer.parseInt(address[1]))) {
@@ -320,7 +325,7 @@ final class BadHttpIT {
     }
   }
 
-  /** As a client does that looks for an answer only when it has sent everything. */
+  /** Mimics a client that reads the response only after sending the whole request. */
   @Test
   void aBodyThatIsMuchTooLargeIsReadToItsEndAndRefused() throws IOException {
     String head =
@@ -399,7 +404,7 @@ final class BadHttpIT {
     Answer fits = http().post("/jobs", submit("\"on\":[\"alpha\"],\"hold\":true"));
     assertThat(fits.json().has("note")).as(fits.text()).isFalse();
     why = "/jobs/" + fits.json().path("id").asText() + "/why";
-    assertThat(http().get(why).json().has("nodes")).as("it is held").isFalse();
+    assertThat(http().get(why).json().has("nodes")).as("the job is held").isFalse();
     assertThat(http().get(why + "?node=alpha").json().path("nodes").findValuesAsText("cause"))
         .containsExactly("node_busy");
     assertThat(http().get("/processes?node=alpha").json().path("items").findValuesAsText("id"))

@@ -33,7 +33,10 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Alpha is asked, and beta has a part of the answer; job 1 of each is Ann's, job 2 is Ben's. */
+/**
+ * Tests queries to alpha that also need data from beta. On each home, job 1 belongs to ann and job
+ * 2 to ben.
+ */
 class ClusterQueriesTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
@@ -110,7 +113,9 @@ class ClusterQueriesTest {
     assertThat(ids("ann", "/jobs?mine=true")).containsExactly("alpha.1", "beta.1");
     assertThat(ids("ben", "/jobs?mine=true&scope=local")).containsExactly("alpha.2");
     assertThat(ids("ben", "/history?mine=true")).containsExactly("alpha.2", "beta.2");
-    assertThat(askedOfBeta.getLast()).as("a home may not know what mine is").contains("user=ben");
+    assertThat(askedOfBeta.getLast())
+        .as("a remote home may not support the 'mine' filter")
+        .contains("user=ben");
   }
 
   private static JobView waits(String id, int priority, int second) {
@@ -168,7 +173,7 @@ class ClusterQueriesTest {
     alphaKeepsBooks = false;
     assertThat(last()).contains("\"id\":\"beta.2\"");
     awaySince.put(GAMMA, SUBMITTED.minusSeconds(1).toEpochMilli());
-    assertThat(last()).as("gamma was away by then").contains("\"id\":\"beta.2\"");
+    assertThat(last()).as("gamma was unreachable before the submit").contains("\"id\":\"beta.2\"");
     awaySince.put(GAMMA, SUBMITTED.plusSeconds(1).toEpochMilli());
     assertThat(last()).contains("node gamma is unreachable (since", "may have the most recent job");
     awaySince.clear();
@@ -198,7 +203,7 @@ class ClusterQueriesTest {
         .containsExactly("no such job: alpha.9", "no such job: beta.9", "no such job: delta.1");
   }
 
-  /** From alpha to beta and back, unless beta is silent. */
+  /** Delivers calls from alpha to beta and returns the responses, unless beta is unresponsive. */
   private final class Wire implements Transport {
     @Override
     public HostId self() {
@@ -221,7 +226,7 @@ class ClusterQueriesTest {
     }
   }
 
-  /** Two jobs. */
+  /** A job reader with two pending jobs. */
   private record Books(NodeName home, Supplier<String> command) implements JobReader {
     private JobView job(long number) {
       String id = home + "." + number;

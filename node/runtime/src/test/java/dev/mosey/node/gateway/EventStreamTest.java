@@ -63,9 +63,9 @@ class EventStreamTest {
                 KIT.system()));
   }
 
-  /** Reads a part at a time; at most two more are on their way to it. */
+  /** Reads one chunk at a time. At most two more chunks are buffered. */
   private record Client(SinkQueueWithCancel<ByteString> queue) {
-    /** Empty at the end of the stream. */
+    /** Returns the next chunk, or empty at the end of the stream. */
     Optional<String> pull() {
       return queue
           .pull()
@@ -75,7 +75,7 @@ class EventStreamTest {
           .map(ByteString::utf8String);
     }
 
-    /** The next part with this text. */
+    /** Returns the next chunk that contains the text. */
     String next(String text) {
       for (int parts = 0; parts < PARTS_MAX; parts++) {
         String part = pull().orElseThrow();
@@ -83,7 +83,7 @@ class EventStreamTest {
           return part;
         }
       }
-      throw new AssertionError("not told: " + text);
+      throw new AssertionError("no chunk contains: " + text);
     }
 
     void cancel() {
@@ -146,7 +146,10 @@ class EventStreamTest {
         .contains("event: reread\n");
     assertThat(client.pull()).isEmpty();
     assertThat(log.after("alpha-7-99901", 1000, Duration.ZERO).join().items()).hasSize(100);
-    Await.until(PATIENCE, "it is gone", () -> events.metrics().get("mosey_event_watchers") == 0);
+    Await.until(
+        PATIENCE,
+        "the watcher is removed",
+        () -> events.metrics().get("mosey_event_watchers") == 0);
     assertThat(events.metrics()).containsEntry("mosey_event_watchers_cut_off_total", 1.0);
   }
 
@@ -156,9 +159,12 @@ class EventStreamTest {
     read(events, log.now());
     Await.until(
         PATIENCE,
-        "it is cut off",
+        "the watcher is disconnected",
         () -> events.metrics().get("mosey_event_watchers_cut_off_total") == 1);
-    Await.until(PATIENCE, "it is gone", () -> events.metrics().get("mosey_event_watchers") == 0);
+    Await.until(
+        PATIENCE,
+        "the watcher is removed",
+        () -> events.metrics().get("mosey_event_watchers") == 0);
   }
 
   private static Function<HttpRequest, CompletionStage<HttpResponse>> whole(EventStream events) {
@@ -185,15 +191,21 @@ class EventStreamTest {
       socket
           .getOutputStream()
           .write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-      Await.until(PATIENCE, "it watches", () -> events.metrics().get("mosey_event_watchers") == 1);
       Await.until(
           PATIENCE,
-          "it is cut off",
+          "the watcher is registered",
+          () -> events.metrics().get("mosey_event_watchers") == 1);
+      Await.until(
+          PATIENCE,
+          "the watcher is disconnected",
           () -> {
             add(50, "x".repeat(20_000));
             return events.metrics().get("mosey_event_watchers_cut_off_total") == 1;
           });
-      Await.until(PATIENCE, "it is gone", () -> events.metrics().get("mosey_event_watchers") == 0);
+      Await.until(
+          PATIENCE,
+          "the watcher is removed",
+          () -> events.metrics().get("mosey_event_watchers") == 0);
     } finally {
       binding.unbind();
     }
@@ -209,7 +221,10 @@ class EventStreamTest {
     ApiException refused = catchThrowableOfType(ApiException.class, () -> events.open(null));
     assertThat(refused.problem().status()).isEqualTo(503);
     one.cancel();
-    Await.until(PATIENCE, "one is gone", () -> events.metrics().get("mosey_event_watchers") == 1);
+    Await.until(
+        PATIENCE,
+        "the first watcher is removed",
+        () -> events.metrics().get("mosey_event_watchers") == 1);
     assertThat(events.open(null).toCompletableFuture().join().status().intValue()).isEqualTo(200);
     two.cancel();
   }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What running nodes say of themselves over HTTP. */
+/** Tests the HTTP API of running nodes: health, metrics, events, output and the web page. */
 @ExtendWith(ClusterLogs.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class GatewayIT {
@@ -37,7 +37,7 @@ final class GatewayIT {
 
   @BeforeAll
   static void prepare() {
-    // A node says that it finds no cluster after so many knocks.
+    // A node reports that it is still looking for a cluster only after several join attempts.
     cluster = TestCluster.of("alpha", "beta").slots(2).set("cluster.knock-interval", "200ms");
   }
 
@@ -138,7 +138,9 @@ final class GatewayIT {
         JsonNode books = asked.get("/nodes/" + name).json().get("books");
         assertThat(books.get("store_id").asText()).isNotEmpty();
         assertThat(books.get("home").textValue()).isEqualTo(name);
-        assertThat(books.get("epoch").textValue()).as("a text, as ever").isEqualTo("1");
+        assertThat(books.get("epoch").textValue())
+            .as("a string, as in released versions")
+            .isEqualTo("1");
         assertThat(books.get("opening").textValue()).isEqualTo("1");
       }
     }
@@ -253,19 +255,19 @@ final class GatewayIT {
     try (Watcher watcher = Watcher.of(alpha())) {
       cluster.node("beta").kill9();
       watcher.await(
-          "beta is away",
+          "beta is unreachable",
           event -> Watcher.is(event, "node-away") && Watcher.is(event, "to", "beta"));
       cluster.node("beta").start();
       cluster.awaitUp(2);
       watcher.await(
           "beta is back", event -> Watcher.is(event, "node-up") && Watcher.is(event, "to", "beta"));
       watcher.await(
-          "what beta told is to be read again",
+          "a reread event for beta",
           event -> Watcher.is(event, "reread") && Watcher.is(event, "node", "beta"));
       watcher.awaitEnd(submit(beta(), "{\"command\":[\"true\"],\"cwd\":\"/tmp\"}"));
     }
     try (Watcher stranger = Watcher.of(beta(), "alpha-1-17")) {
-      stranger.await("it reads again", event -> Watcher.is(event, "reread"));
+      stranger.await("a reread event", event -> Watcher.is(event, "reread"));
     }
   }
 

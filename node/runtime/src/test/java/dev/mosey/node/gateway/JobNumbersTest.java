@@ -67,7 +67,7 @@ class JobNumbersTest {
         .contains("[\"beta.1\",\"alpha.17\"]", "\"after_each\":\"beta.1\"");
   }
 
-  /** The numbers of an array's tasks follow its own, and so may reach those of another home. */
+  /** Array tasks are numbered after their job, so their numbers can collide with another home's. */
   @Test
   void ofTwoThatShareANumberTheOneIsMeantThatIsThereAndNeitherIfBothAre() {
     ProcessId job = null;

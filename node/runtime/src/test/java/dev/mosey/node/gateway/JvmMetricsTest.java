@@ -67,7 +67,7 @@ class JvmMetricsTest {
       }
       Map<String, Double> samples = JvmMetrics.sample();
 
-      // Threads that other tests have left behind may open or close a few.
+      // Threads left over from other tests may open or close a few descriptors.
       assertThat(samples.get("process_open_fds"))
           .isCloseTo(before + 200, within(50.0))
           .isLessThan(samples.get("process_max_fds"));

@@ -23,7 +23,7 @@ class SharesApiTest {
     ShareView.Limits limits = new ShareView.Limits(null, 500, 64.0, null);
     ShareView limited = new ShareView("ann", 20, 0, 1, 3, limits);
     assertThat(SharesApi.together(List.of(ofHomes.getFirst(), limited)))
-        .as("also while a node has old settings")
+        .as("limits are reported even if one node has outdated settings")
         .containsExactly(new ShareView("ann", 40, 1, 2, 6, limits));
     assertThat(SharesApi.together(List.of(new ShareView("eve", 0, 0, 0, 2, null))))
         .containsExactly(new ShareView("eve", 0, 0, 0, 2, null));

@@ -32,7 +32,7 @@ class StreamingSubmitTest {
     try {
       return new StreamingSubmit(BODY_MAX, this::keep).read(in);
     } finally {
-      assertThat(in.available()).as("what is left unread").isZero();
+      assertThat(in.available()).as("unread bytes").isZero();
     }
   }
 
@@ -127,7 +127,7 @@ class StreamingSubmitTest {
         .hasMessageContaining("'x; rm y' would be interpreted as code");
   }
 
-  /** Who sends slowly is given up by the connection, which knows whether anything moves. */
+  /** Stalled uploads are left to the connection's idle timeout, which tracks actual traffic. */
   @Test
   void anUploadMayPauseForAsLongAsItsConnectionIsKept() {
     assertThat(HttpServer.PAUSE_MAX)

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Beta only hosts, alpha keeps jobs. */
+/** Tests submits to beta, a host-only node. Alpha is the only home. */
 class SubmitApiTest {
   private static final NodeName ALPHA = NodeName.of("alpha");
   private static final NodeName BETA = NodeName.of("beta");
@@ -93,7 +93,7 @@ class SubmitApiTest {
         .isEqualTo("node beta does not store jobs, and no node that does is reachable");
   }
 
-  /** Whoever is sent a job takes it. */
+  /** Records each forwarded submit and accepts it. */
   private final class Wire implements Transport {
     @Override
     public HostId self() {

@@ -60,7 +60,7 @@ class SubmitRulesTest {
     assertThat(spec.tasks()).isEqualTo(1);
   }
 
-  /** What nobody has set leaves it to the settings of the node. */
+  /** If the tune is not set, the node's settings apply. */
   @ParameterizedTest
   @CsvSource({
     "never, lease.never, 600",

@@ -196,7 +196,7 @@ class TaskExplainerTest {
     assertThat(waits(refused, lacks, small).summary())
         .endsWith("no node can run it; next attempt at 1970-01-01T00:01:30Z");
     assertThat(waits(next, lacks, full).summary())
-        .as("what is said of one node regards all the same")
+        .as("the summary covers all nodes despite the node filter")
         .isEqualTo("alpha.1: next in the queue; no suitable node has free capacity");
   }
 

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
-/** Follows the events of a node, as a browser would. */
+/** Subscribes to a node's server-sent events, as a browser does. */
 final class Watcher implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -28,14 +28,14 @@ final class Watcher implements AutoCloseable {
     this.stream =
         node.stream("/events", lastId == null ? Map.of() : Map.of("Last-Event-ID", lastId));
     Thread.ofVirtual().start(this::read);
-    Await.until(PATIENCE, "it has a place", () -> this.lastId != null);
+    Await.until(PATIENCE, "the first event id arrives", () -> this.lastId != null);
   }
 
   static Watcher of(TestHttp node) {
     return new Watcher(node, null);
   }
 
-  /** Goes on after an event that another watcher has read last. */
+  /** Resumes the stream after the event with the given id. */
   static Watcher of(TestHttp node, String lastId) {
     return new Watcher(node, lastId);
   }
@@ -59,7 +59,7 @@ final class Watcher implements AutoCloseable {
         }
       }
     } catch (IOException closed) {
-      // The test has closed it, or the node has ended.
+      // The test closed the stream, or the node exited.
     }
   }
 
@@ -71,7 +71,7 @@ final class Watcher implements AutoCloseable {
     return events;
   }
 
-  /** The kinds of what happened to a job, in order. */
+  /** Returns the types of the job's events, in order. */
   List<String> of(String job) {
     return events.stream()
         .filter(event -> job.equals(event.path("job").asText()))

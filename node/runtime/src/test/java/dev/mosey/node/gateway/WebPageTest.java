@@ -23,7 +23,9 @@ class WebPageTest {
 
   private final WebPage page = new WebPage();
 
-  /** The page's own files by name: all that it refers to, and what these refer to. */
+  /**
+   * The contents of every file reachable from index.html, by name, except third-party libraries.
+   */
   private final Map<String, String> own = new TreeMap<>();
 
   private String text(String path) {
@@ -82,14 +84,14 @@ class WebPageTest {
 
   @Test
   void nothingComesFromElsewhere() {
-    own.remove("icon.svg"); // names its namespace
+    own.remove("icon.svg"); // The SVG namespace is a URL.
     assertThat(own)
         .allSatisfy(
             (name, text) ->
                 assertThat(text).doesNotContain("http://", "https://", "@import", "url("));
   }
 
-  /** Else a browser finds them one after the other, each in the one before. */
+  /** Otherwise the browser discovers the imports sequentially, one round trip per level. */
   @Test
   void allModulesAreAskedForAtOnce() {
     assertThat(own.keySet())
@@ -104,7 +106,9 @@ class WebPageTest {
     assertThat(cacheControl(named.group(1))).contains("immutable");
     assertThat(cacheControl("/")).isEqualTo("no-cache");
     assertThat(cacheControl("/page/main.js")).isEqualTo("no-cache");
-    assertThat(cacheControl("/page/0123/main.js")).as("of another version").isEqualTo("no-cache");
+    assertThat(cacheControl("/page/0123/main.js"))
+        .as("a file of another version")
+        .isEqualTo("no-cache");
   }
 
   private String cacheControl(String path) {

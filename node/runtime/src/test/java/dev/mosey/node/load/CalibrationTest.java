@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class CalibrationTest {
-  /** Whoever runs this has a machine of this century, and one that is not from the next. */
+  /** The bounds are wide enough for any current machine. */
   @Test
   void measuresTheSpeedOfThisMachineInTwentieths() {
     double speed = Calibration.measure();

@@ -14,18 +14,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Builds what a process host says of its guests. */
+/** Builds sample guest lists, as a process host reports them. */
 public final class GuestSamples {
   private static final NodeName ALPHA = NodeName.of("alpha");
 
   private GuestSamples() {}
 
-  /** A job's specification. */
+  /** Returns a job specification without a time limit. */
   public static JobSpec spec(MoveMode move, Resources resources) {
     return spec(move, resources, 0);
   }
 
-  /** The same with a time limit. */
+  /** Returns a job specification with a time limit. */
   public static JobSpec spec(MoveMode move, Resources resources, long limitMillis) {
     return new JobSpec(
         Kind.COMMAND,
@@ -56,18 +56,18 @@ public final class GuestSamples {
         null);
   }
 
-  /** A process of alpha. */
+  /** Returns the id of a task whose home is alpha. */
   public static ProcessId id(int number) {
     return new ProcessId(ALPHA, number, ProcessId.SINGLE);
   }
 
-  /** One guest. */
+  /** Returns a guest on its first attempt that requests no resources. */
   public static GuestView guest(int number, Phase phase, MoveMode move, long arrivedAtMillis) {
     return new GuestView(
         id(number), 1, spec(move, Resources.NONE), phase, arrivedAtMillis, 0, 1 << 20, 1 << 16);
   }
 
-  /** So many checkpointing guests that run, and what is free beside them. */
+  /** Returns a list of {@code count} running guests that migrate by checkpoint. */
   public static ProcessHost.Guests running(int count, int freeSlots, long arrivedAtMillis) {
     List<GuestView> guests = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
@@ -76,7 +76,6 @@ public final class GuestSamples {
     return of(guests, freeSlots);
   }
 
-  /** These guests. */
   public static ProcessHost.Guests of(List<GuestView> guests, int freeSlots) {
     return new ProcessHost.Guests(
         guests, Resources.of(freeSlots, 1_000), freeSlots, 0, Map.of(ALPHA, 0L));

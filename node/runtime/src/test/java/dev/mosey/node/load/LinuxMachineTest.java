@@ -122,10 +122,10 @@ class LinuxMachineTest {
     write(cgroup, "cpuset.cpus.effective", "0-1,3\n");
     assertThat(sample().limitCores()).isEqualTo(3);
     write(cgroup, "cpuset.cpus.effective", "0-3\n");
-    assertThat(sample().limitCores()).as("all of them are no limit").isZero();
+    assertThat(sample().limitCores()).as("a cpuset of all cores is not a limit").isZero();
   }
 
-  /** Whatever else leaves less counts. */
+  /** The tightest of CPU affinity, cpuset and CPU quota applies. */
   @Test
   void honoursTheCoresThatTheProcessIsBoundTo() throws IOException {
     write(
@@ -163,18 +163,18 @@ class LinuxMachineTest {
   @Test
   void saysWhichLimitCouldNotBeReadInsteadOfTakingItForNone() throws IOException {
     write(proc, "self/cgroup", "0::/a\n");
-    Files.createDirectories(cgroup.resolve("a/memory.max")); // whose content can't be read
+    Files.createDirectories(cgroup.resolve("a/memory.max")); // A directory makes the read fail.
     MachineProbe.Sample sample = sample();
     assertThat(sample.unread())
         .containsExactly(cgroup.resolve("a/memory.max") + ": Is a directory");
-    assertThat(sample.memoryTotalMb()).as("as if there were none").isEqualTo(8_192);
+    assertThat(sample.memoryTotalMb()).as("falls back to the machine's memory").isEqualTo(8_192);
   }
 
   @Test
   void theGroupThatHasLeastLeftSaysWhatIsFreeWhicheverHasTheSmallestLimit() throws IOException {
     write(proc, "self/cgroup", "0::/a/b\n");
     write(cgroup, "a/memory.max", "4294967296\n");
-    write(cgroup, "a/memory.current", "4273995776\n"); // its other groups have taken it
+    write(cgroup, "a/memory.current", "4273995776\n"); // Sibling cgroups use most of this.
     write(cgroup, "a/memory.stat", "inactive_file 0\n");
     write(cgroup, "a/b/memory.max", "1073741824\n");
     write(cgroup, "a/b/memory.current", "104857600\n");
@@ -197,7 +197,7 @@ class LinuxMachineTest {
     assertThat(sample.swapTotalMb()).isEqualTo(512);
     assertThat(sample.swapFreeMb()).isEqualTo(384);
     assertThat(sample.pressureMemory()).isEqualTo(40);
-    assertThat(sample.pressureCpu()).as("the machine's, for want of its own").isEqualTo(12.5);
+    assertThat(sample.pressureCpu()).as("falls back to the machine's CPU pressure").isEqualTo(12.5);
     assertThat(sample.unread()).isEmpty();
   }
 
@@ -211,10 +211,12 @@ class LinuxMachineTest {
     write(cgroup, "memory/jobs/memory.memsw.usage_in_bytes", "671088640\n");
     MachineProbe.Sample sample = sample();
     assertThat(sample.swapTotalMb()).isEqualTo(512);
-    assertThat(sample.swapFreeMb()).as("640 of both are used, 512 of memory").isEqualTo(384);
+    assertThat(sample.swapFreeMb())
+        .as("memsw usage is 640 MiB, of which 512 MiB is memory")
+        .isEqualTo(384);
   }
 
-  /** One sample a second must cost less than 0.5 % of a core: 5 ms. */
+  /** At one sample per second, a budget of 0.5% of a core allows 5 ms per sample. */
   @Test
   void samplingTheRealMachineCostsNextToNothing() {
     try (LinuxMachine machine = new LinuxMachine()) {

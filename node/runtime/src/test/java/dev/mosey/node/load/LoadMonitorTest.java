@@ -200,7 +200,7 @@ class LoadMonitorTest {
   void tellsOneOtherNodeEachStepItsOwnReportFirst() {
     startWithMembers(ALPHA, BETA, GAMMA);
     Set<NodeName> told = new TreeSet<>();
-    sent.receiveMessage(); // for the change of members
+    sent.receiveMessage(); // Triggered by the membership change.
     pass(3_000);
     for (int step = 0; step < 6; step++) {
       Sent message = sent.receiveMessage();
@@ -242,9 +242,11 @@ class LoadMonitorTest {
         .extracting(known -> known.report().host().node())
         .containsExactly(BETA);
     assertThat(last.own().host()).isEqualTo(SELF);
-    assertThat(last.own().load()).as("not what others say of this node").isZero();
+    assertThat(last.own().load()).as("gossip about this node is ignored").isZero();
     monitor.tell(new LoadMonitor.MembersChanged(Set.of(ALPHA), Set.of()));
-    assertThat((int) read(monitor, view -> view.reports().size())).as("forgotten").isEqualTo(1);
+    assertThat((int) read(monitor, view -> view.reports().size()))
+        .as("reports of removed members are dropped")
+        .isEqualTo(1);
   }
 
   @Test
@@ -259,7 +261,7 @@ class LoadMonitorTest {
   void aNodeThatHasRunEmptyTellsThreeOthersAtOnceButNotInAFlood() {
     ActorRef<Command> monitor =
         startWithMembers(ALPHA, BETA, GAMMA, NodeName.of("delta"), NodeName.of("epsilon"));
-    sent.receiveMessage(); // for the change of members
+    sent.receiveMessage(); // Triggered by the membership change.
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(2, 4, 0)));
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 5, 0)));
     sent.expectNoMessage();
@@ -280,7 +282,7 @@ class LoadMonitorTest {
   void aNodeThatIsBlockedOrOpenedTellsThreeOthersAtOnce() {
     startWithMembers(ALPHA, BETA, GAMMA, NodeName.of("delta"), NodeName.of("epsilon"))
         .tell(new LoadMonitor.ModeChanged(Mode.BLOCKED));
-    sent.receiveMessage(); // for the change of members
+    sent.receiveMessage(); // Triggered by the membership change.
     Set<NodeName> told = new TreeSet<>();
     for (int i = 0; i < 3; i++) {
       Sent message = sent.receiveMessage();
@@ -297,8 +299,8 @@ class LoadMonitorTest {
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 4, 0)));
     assertThat((double) read(monitor, LoadView::ownLoad)).isZero();
     pass(200);
-    loads.receiveMessage(); // at the start
-    loads.receiveMessage(); // for the change of members
+    loads.receiveMessage(); // The initial snapshot.
+    loads.receiveMessage(); // Triggered by the membership change.
     assertThat(loads.receiveMessage().others().getFirst().report().mode()).isEqualTo("blocked");
     pass(200);
     loads.expectNoMessage();
@@ -321,9 +323,9 @@ class LoadMonitorTest {
     assertThat((double) read(monitor, LoadView::ownLoad)).isZero();
     pass(200);
     monitor.tell(runningThere(2, 3));
-    loads.receiveMessage(); // at the start
-    loads.receiveMessage(); // for the change of members
-    loads.expectNoMessage(); // nothing runs here
+    loads.receiveMessage(); // The initial snapshot.
+    loads.receiveMessage(); // Triggered by the membership change.
+    loads.expectNoMessage(); // No task runs on this node.
     monitor.tell(new LoadMonitor.GuestsChanged(GuestSamples.running(1, 4, 0)));
     assertThat(toldOfBeta()).isEqualTo(3);
     pass(200);
@@ -333,7 +335,7 @@ class LoadMonitorTest {
     monitor.tell(runningThere(5, 0));
     loads.expectNoMessage();
     pass(200);
-    assertThat(toldOfBeta()).as("when the pause is over, and once").isZero();
+    assertThat(toldOfBeta()).as("one coalesced update after the rate limit").isZero();
     monitor.tell(runningThere(6, 1));
     loads.expectNoMessage();
   }
@@ -436,7 +438,7 @@ class LoadMonitorTest {
     LoadStateFiles second = new LoadStateFiles(other, directory, "ada");
     assertThat(second.speed()).hasValue(1.25);
     assertThat(second.machineSpeed(calibrations::incrementAndGet)).isEqualTo(1.25);
-    assertThat(calibrations).as("the first has measured it").hasValue(0);
+    assertThat(calibrations).as("the first node's measurement is reused").hasValue(0);
     assertThat(new LoadStateFiles(other.resolve("new"), directory, "bob").speed()).isEmpty();
   }
 

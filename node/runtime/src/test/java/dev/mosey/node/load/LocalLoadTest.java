@@ -45,7 +45,7 @@ class LocalLoadTest {
             4));
     LoadReport report = own.report(0);
     assertThat(report.load()).as("three of four cores").isEqualTo(0.75);
-    assertThat(report.running()).as("a moving one still has its slot").isEqualTo(4);
+    assertThat(report.running()).as("a migrating task still holds its slot").isEqualTo(4);
     assertThat(report.slots()).isEqualTo(8);
   }
 
@@ -60,9 +60,13 @@ class LocalLoadTest {
     for (int second = 0; second < 60; second++) {
       own.sampled(sample(10, 4));
     }
-    assertThat(own.report(0).foreign()).as("4 more on 4 cores").isCloseTo(1, within(0.01));
+    assertThat(own.report(0).foreign())
+        .as("4 foreign threads on 4 cores")
+        .isCloseTo(1, within(0.01));
     assertThat(own.report(0).cores()).as("half of the machine").isEqualTo(2);
-    assertThat(own.report(0).load()).as("2 on 2 cores, and 1").isCloseTo(2, within(0.01));
+    assertThat(own.report(0).load())
+        .as("2 tasks on 2 cores plus a foreign load of 1")
+        .isCloseTo(2, within(0.01));
   }
 
   @Test

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With files in the place of devices. */
+/** Tests idle detection with regular files in place of devices. */
 class UserActivityProbeTest {
   private static final long NOW = 1_800_000_000_000L;
   private static final long MINUTE = 60_000;
@@ -75,7 +75,7 @@ class UserActivityProbeTest {
   void terminalsOfProgramsThatMoseyRunsAreNobodysHere() throws IOException {
     read("pts/300", 1);
     read("pts/3", 5);
-    // 300 is 44 of the second hundred and fifty-six.
+    // pts/300 is encoded as major 137, minor 44, because 300 = 256 + 44.
     write("proc/77/stat", "77 (mosd-warden) S 70 77 77 " + (137 << 8 | 44) + " -1 4194560 0");
     write("proc/78/stat", "78 (bash) S 70 78 78 " + (136 << 8 | 3) + " -1 4194560 0");
     write("proc/79/stat", "79 (mosd-warden) S 70 79 79 0 -1 4194560 0");
@@ -94,10 +94,10 @@ class UserActivityProbeTest {
       write("loginctl.asked", "show-session --property=IdleHint --property=IdleSinceHint 2");
       Files.setPosixFilePermissions(manager, PosixFilePermissions.fromString("rwx------"));
       long idle = used.equals("no") ? 0 : 40 * MINUTE;
-      // It is given a second to answer, which on a busy machine may be too short.
+      // Retry, because the one-second timeout for loginctl may expire on a busy machine.
       Await.until(
           Duration.ofSeconds(30),
-          "its answer",
+          "the idle time from loginctl",
           () -> keyboard(manager.toString()).idleMillis() == idle);
     }
   }

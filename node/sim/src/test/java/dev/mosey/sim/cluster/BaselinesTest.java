@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Who balances must not be worse than who does nothing; {@code mosim compare} runs more seeds. */
+/**
+ * Checks that the default policy is no worse than the baselines, which do not balance. {@code mosim
+ * compare} runs more seeds.
+ */
 class BaselinesTest {
   private static final String DEFAULT = "opportunity-cost";
 
@@ -25,7 +28,9 @@ class BaselinesTest {
     holds(Comparison.of(workload, policies, 16, 200, 10, Map.of()));
   }
 
-  /** All that comes has come within seconds: who counts on more would spare the fast nodes. */
+  /**
+   * All tasks arrive within seconds, so a policy that expects more would underuse the fast nodes.
+   */
   @Test
   void norWhenABurstFindsManyUnequalNodesIdle() {
     holds(Comparison.of("unequal", List.of("static", DEFAULT), 200, 500, 6, Map.of()));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every promise is kept by every policy, and each is noticed when it is broken on purpose. */
+/** Checks that every policy preserves the invariants, and that injected violations are detected. */
 class InvariantsTest {
   static List<String> workloads() {
     return Workloads.NAMES;
@@ -38,7 +38,7 @@ class InvariantsTest {
       assertThat(outcome.medianSlowdown()).isGreaterThanOrEqualTo(1 / fastest - 1e-3);
       SimulationResult again =
           Simulation.run(Workloads.of(workload, 10, 120, 7), policy, Map.of(), 7).outcome();
-      assertThat(again).as("one seed, one history").isEqualTo(outcome);
+      assertThat(again).as("the same seed gives the same result").isEqualTo(outcome);
     }
   }
 
@@ -72,7 +72,9 @@ class InvariantsTest {
     Simulation.run(scenario, "restless", driver, 3, fault, 1);
   }
 
-  /** Moves whatever has been there for a while to any node that it may choose, for no reason. */
+  /**
+   * Migrates every task that has been resident long enough to a random peer that passes the filter.
+   */
   private record Restless(Predicate<NodeState> chooses, long residentMillis)
       implements BalancePolicy {
     @Override

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Small cases whose outcome can be told by hand. */
+/** Tests the simulation model on scenarios that are small enough to calculate manually. */
 class ModelTest {
   private static final double EXACT = 1e-3;
 
@@ -24,7 +24,7 @@ class ModelTest {
     tasks.add(0, 10, 0, 0);
     tasks.add(0, 30, 0, 0);
     SimulationResult outcome = alone(new MachineSpec(2, 1, 1_000, 10), 10, tasks);
-    // 2/3 each until 15 s, when the third has had 10 of 30; then it has a core of its own.
+    // Each task gets 2/3 of a core until 15 s. The third then runs its remaining 20 s alone.
     assertThat(outcome.makespanSeconds()).isCloseTo(35, within(EXACT));
     assertThat(outcome.medianSlowdown()).isCloseTo(1.5, within(EXACT));
   }
@@ -52,7 +52,7 @@ class ModelTest {
     assertThat(thrashes.makespanSeconds()).isCloseTo(100, within(EXACT));
   }
 
-  /** One task of 20 s on the first of two machines, which is away from 5 s to 100 s. */
+  /** Simulates one 20 s task on the first of two machines, which is down from 5 s to 100 s. */
   private static SimulationResult interrupted(int home) {
     Tasks tasks = new Tasks();
     tasks.add(0, 20, 10, home);
@@ -81,7 +81,10 @@ class ModelTest {
     assertThat(interrupted(0).makespanSeconds()).isCloseTo(100 + 20, within(EXACT));
   }
 
-  /** A start that a host has accepted must not keep its home from the slot beside it. */
+  /**
+   * A placement that a host has accepted must not stop the home from filling that host's other
+   * slots.
+   */
   @Test
   void aSlotThatIsFreeAgainIsTakenAtOnceWhileWorkWaits() {
     Tasks tasks = new Tasks();
@@ -106,7 +109,7 @@ class ModelTest {
         List.of(new MachineSpec(4, 1, 1_000, 10), new MachineSpec(2, 1, 1_000, 10));
     Scenario scenario = new Scenario("small", two, tasks, false, 10, Network.LOCAL, List.of());
     SimulationResult outcome = Simulation.run(scenario, "oracle", Map.of(), 1).outcome();
-    // 440 s of work: all six cores are busy until four long ones are left, which have one each.
+    // 440 s of work: all six cores are busy until only the four long tasks remain, one per core.
     assertThat(outcome.makespanSeconds()).isLessThan(106);
   }
 

@@ -7,7 +7,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The experiment of 2000 on a few of its scenarios; all of them are run by {@code mosim paper}. */
+/**
+ * Reproduces a few scenarios from the opportunity-cost paper (2000). {@code mosim paper} runs the
+ * full experiment.
+ */
 class OpportunityPaperTest {
   private static final int SCENARIOS = 20;
 
@@ -33,8 +36,8 @@ class OpportunityPaperTest {
   }
 
   /**
-   * From 6,500 s on three long ones have the memory of all large machines, and what is as large
-   * waits for the first of them to end; that must not keep the small ones waiting, which have room.
+   * From 6,500 s on, three long tasks hold the memory of all large machines, so other large tasks
+   * must wait. The waiting tasks must not block small tasks that fit.
    */
   @Test
   void whatWaitsForMemoryKeepsNobodyElseWaiting() {

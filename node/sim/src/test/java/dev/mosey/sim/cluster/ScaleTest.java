@@ -8,12 +8,18 @@ import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;
 import org.junit.jupiter.api.Test;
 
-/** Of the largest run that is promised a fifth of the nodes, with few tasks each. */
+/**
+ * Checks the simulator's memory usage with a fifth of the supported node count and few tasks per
+ * node.
+ */
 class ScaleTest {
   private static final int NODES = 2_100;
   private static final int TASKS = 4_200;
 
-  /** Twice what is seen: 10,000 such nodes with 1,000,000 such tasks have less than 1 GiB. */
+  /**
+   * Twice the measured usage. At these limits, 10,000 nodes and 1,000,000 tasks need less than 1
+   * GiB.
+   */
   private static final long NODE_BYTES = 30_000;
 
   private static final long TASK_BYTES = 600;
@@ -35,7 +41,7 @@ class ScaleTest {
       assertThat(used() - before).isLessThan(NODES * NODE_BYTES + TASKS * TASK_BYTES);
       assertThat(outcome.meanSlowdown()).isLessThan(1.5);
     } finally {
-      Reference.reachabilityFence(driver); // with all that its nodes know
+      Reference.reachabilityFence(driver); // Keeps the nodes' state on the measured heap.
     }
   }
 }

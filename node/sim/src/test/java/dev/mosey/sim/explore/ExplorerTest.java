@@ -12,11 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * "At most one incarnation runs; nothing acknowledged is lost; exactly one side owns; incarnations
- * only grow; cancel wins; every move ends", over every interleaving within the profiles' bounds.
+ * Checks the protocol's invariants over every interleaving within each profile's bounds: at most
+ * one attempt runs, nothing acknowledged is lost, a task has exactly one owner, attempt numbers
+ * only increase, cancellation takes precedence, and every migration terminates.
  */
 class ExplorerTest {
-  /** Profiles with more worlds than a build has time for: it walks through them by chance. */
+  /**
+   * Profiles with too many states to explore in a normal build, which uses random walks instead.
+   */
   private static final List<Profile> WIDE =
       List.of(
           Profiles.HOME_RESTART,

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The promises of {@link ExplorerTest} over long histories of many nodes, on clocks that differ, in
- * a network that delays, repeats, reorders and loses.
+ * Checks the invariants of {@link ExplorerTest} in long runs with many nodes, clock skew, and a
+ * network that delays, duplicates, reorders and drops messages.
  */
 class FleetTest {
   private static void holds(FleetConfig shape, long from, long to) {
@@ -57,7 +57,7 @@ class FleetTest {
         return;
       }
     }
-    throw new AssertionError("1,000 seeds did not find that a rule is switched off");
+    throw new AssertionError("none of 1,000 seeds detected the disabled safety rule");
   }
 
   @Test
@@ -67,7 +67,7 @@ class FleetTest {
 
   @Test
   void findsTheFaultWhenTheSourceResumesByTimeOut() {
-    // One seed in 200 does: these are shortly before such a one.
+    // Only about one seed in 200 triggers the violation, so start shortly before such a seed.
     isFoundWithout(new SafetyRules(true, false, true), 340);
   }
 

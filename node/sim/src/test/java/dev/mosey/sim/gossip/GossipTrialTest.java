@@ -26,7 +26,7 @@ class GossipTrialTest {
     }
   }
 
-  /** With smaller windows: {@code mosim paper gossip}. */
+  /** {@code mosim paper gossip} covers smaller windows. */
   @Test
   @Tag("long")
   void agesFollowTheFormulasAmongAThousand() {

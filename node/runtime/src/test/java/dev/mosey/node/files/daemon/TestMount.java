@@ -157,7 +157,9 @@ final class TestMount implements AutoCloseable {
   static void await(BooleanSupplier condition) {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("the time of a wait").isLessThan(deadline);
+      assertThat(System.nanoTime())
+          .as("the condition holds before the deadline")
+          .isLessThan(deadline);
       LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
     }
   }
@@ -166,7 +168,7 @@ final class TestMount implements AutoCloseable {
     return directory.resolve(name);
   }
 
-  /** Runs a script on a host until its writes are at home, and returns its output. */
+  /** Runs a script on a host, waits until its writes reach the home, and returns its output. */
   String run(String host, String script) throws IOException {
     Task task = start(host, script);
     String output = task.rest();
@@ -182,7 +184,7 @@ final class TestMount implements AutoCloseable {
     return task;
   }
 
-  /** A script on a host. The test steps it by its standard input and output. */
+  /** A script running on a host. The test drives the script through stdin and stdout. */
   final class Task {
     final CompletableFuture<Void> lost = new CompletableFuture<>();
     final TaskMount mounted;
@@ -222,7 +224,10 @@ final class TestMount implements AutoCloseable {
       home.exports().removed(id);
     }
 
-    /** Asks the home to prepare for a checkpoint, and returns why it cannot, or null. */
+    /**
+     * Asks the home to prepare for resuming from a checkpoint. Returns the obstacle, or null if
+     * there is none.
+     */
     String resume(String mark, boolean wasRecorded) throws IOException {
       return home.exports().resume(new Resumption(id, 1, mark, wasRecorded)).join().obstacle();
     }

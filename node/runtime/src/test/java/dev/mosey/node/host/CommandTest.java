@@ -39,10 +39,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands under the real keeper: how they start, speak, pause and end. */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+/** Tests starting, output, pausing and termination of commands under the real keeper. */
+@Order(1) // This class is slow, so it starts first.
 class CommandTest {
-  /** Counts to 6 with what it has saved; at 2 and 4 it waits for SIGTERM, on which it saves. */
+  /**
+   * Counts to 6, resuming from a checkpoint if there is one. At 2 and 4, waits for SIGTERM and then
+   * checkpoints.
+   */
   private static final String SAVING =
       """
       cd "$MOSEY_CHECKPOINT_DIR"; i=0; [ -f at ] && i=$(cat at)
@@ -167,7 +170,7 @@ class CommandTest {
         IntStream.rangeClosed(1, 300_000)
             .mapToObj(each -> each + "\n")
             .collect(Collectors.joining());
-    // Nothing is told: the window is full and the program stands in its write.
+    // No exit is reported, because the output window is full and the program is blocked in write.
     assertThat(bench.told.stream().noneMatch(BodyEnded.class::isInstance)).isTrue();
     bench.home = true;
     BodyEnded ended = bench.await(BodyEnded.class);
@@ -184,13 +187,14 @@ class CommandTest {
     ActorRef<ProcessCommand> process =
         bench.start(HostSpecs.command(MoveMode.RESTART, "yes"), null);
     bench.await(BodyStarted.class);
-    // It has written as much as it may since something was repeated, and stands in its write.
+    // A retransmission shows that the window is full and the program is blocked in write.
     int full = HostSettings.defaults().outputWindowBytes() / HostSettings.OUTPUT_CHUNK_BYTES;
     while (bench.messages.get() <= full + 1) {
       LockSupport.parkNanos(1_000_000);
     }
     process.tell(new ProcessCommand.Kill(InterruptionReasons.migrated(null)));
-    // Not lost with its warden, which would be killed after a while as well.
+    // Expect an exit. A stuck warden would eventually be killed too, and the workload reported as
+    // lost.
     BodyEnded ended = bench.await(BodyEnded.class);
     assertThat(ended.exit())
         .isEqualTo(Exit.signal(9).withReason(InterruptionReasons.migrated(null)));
@@ -216,7 +220,7 @@ class CommandTest {
     bench.start(HostSpecs.shell(MoveMode.NEVER, "kill -9 $$"), null);
     bench.await(BodyStarted.class);
     assertThat(bench.await(BodyEnded.class).exit())
-        .as("none was counted")
+        .as("no OOM kill was counted")
         .isEqualTo(Exit.signal(9));
     Files.writeString(bench.counters, "oom_kill 3\n");
     ActorRef<ProcessCommand> process =
@@ -224,7 +228,9 @@ class CommandTest {
     bench.await(BodyStarted.class);
     Files.writeString(bench.counters, "oom_kill 4\n");
     process.tell(new ProcessCommand.Signal(9));
-    assertThat(bench.await(BodyEnded.class).exit()).as("by its user").isEqualTo(Exit.signal(9));
+    assertThat(bench.await(BodyEnded.class).exit())
+        .as("killed by the user")
+        .isEqualTo(Exit.signal(9));
   }
 
   @Test
@@ -237,13 +243,13 @@ class CommandTest {
         HostSpecs.shell(MoveMode.NEVER, "trap '' TERM; echo ready; while :; do sleep 1; done");
     ActorRef<ProcessCommand> process = bench.start(deaf, null);
     bench.await(BodyStarted.class);
-    awaitOutput("ready"); // else it may not be deaf yet
+    awaitOutput("ready"); // wait until the trap is installed
     process.tell(new ProcessCommand.Stop(300, ExitReasons.CANCELLED));
     assertThat(bench.await(BodyEnded.class).exit())
         .isEqualTo(Exit.signal(9).withReason(ExitReasons.CANCELLED));
   }
 
-  /** What it says when its node ends it is not the status of what it has done. */
+  /** An exit code of 0 in response to the node's SIGTERM does not mean that the task succeeded. */
   @Test
   void whoEndsTidilyWhenItsNodeEndsItHasNotDoneItsWork() {
     String tidy = "trap 'exit 0' TERM; echo ready; sleep 60 & wait";
@@ -295,7 +301,7 @@ class CommandTest {
     process.tell(new ProcessCommand.Pause(true));
     assertThat(bench.await(BodyPaused.class).image()).isNull();
     long still = Files.size(ticks);
-    // sleeps because that nothing happens takes a while to be seen
+    // sleeps because the test checks that the file does not grow
     Thread.sleep(300);
     assertThat(Files.size(ticks)).isEqualTo(still);
     process.tell(new ProcessCommand.Resume());
@@ -317,7 +323,7 @@ class CommandTest {
   @Test
   void whatNeverMovesStandsStillWithAllThatItHasStartedAndCanStillBeEnded() throws Exception {
     Path ticks = directory.resolve("ticks");
-    // The one that writes has left the session: only the keeper knows that it belongs to the body.
+    // The writer has left the session, so only the keeper knows that it belongs to the workload.
     String detached = "while :; do echo x >> " + ticks + "; sleep 0.05; done";
     JobSpec spec = HostSpecs.shell(MoveMode.NEVER, "setsid sh -c '" + detached + "' & wait");
     ActorRef<ProcessCommand> process = bench.start(spec, null);
@@ -326,7 +332,7 @@ class CommandTest {
     process.tell(new ProcessCommand.Pause(false));
     assertThat(bench.await(BodyPaused.class).image()).isNull();
     long still = Files.size(ticks);
-    // sleeps because that nothing happens takes a while to be seen
+    // sleeps because the test checks that the file does not grow
     Thread.sleep(200);
     assertThat(Files.size(ticks)).isEqualTo(still);
     process.tell(new ProcessCommand.Resume());
@@ -366,7 +372,7 @@ class CommandTest {
 
   @Test
   void whoLeavesHasItsCheckpointAtOnceThoughItsHomeTakesNoOutput() {
-    // If it waited for the home, it would do so for longer than any test.
+    // With this resend interval, waiting for the home would make the test time out.
     Config patient = ConfigFactory.parseString("mosd.processes.output.resend = 10m");
     bench.close();
     bench = new ProcessFixture(directory, HostSettings.from(patient));
@@ -428,10 +434,11 @@ class CommandTest {
   }
 
   /**
-   * Is asked to save and can't be carried; ends with 7 when it goes on and finds what it saved.
+   * Asserts that the checkpoint is rejected and that the program resumes locally with its saved
+   * state, which it signals with exit code 7.
    *
-   * @param saves what it does when it is asked
-   * @param finds whether what it saved is there
+   * @param saves the shell command to run on SIGTERM
+   * @param finds a shell condition that is true if the saved state exists
    */
   private void isNotCarried(String prepares, String saves, String finds, String why) {
     JobSpec spec =
@@ -525,7 +532,7 @@ class CommandTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Pause(false));
     bench.await(BodyPaused.class);
-    // sleeps because that nothing happens takes a while to be seen
+    // sleeps because the idle limit must elapse while the task is paused
     Thread.sleep(2_500);
     assertThat(bench.told).noneMatch(BodyEnded.class::isInstance);
     process.tell(new ProcessCommand.Kill(ExitReasons.CANCELLED));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DurableHostStateStoreTest {
   @TempDir Path disk;
 
-  /** A host whose disk takes nothing must not end because a home it did not know writes to it. */
+  /** A host with an unwritable disk must not crash when a new home contacts it. */
   @Test
   void knowsBooksThatTheDiskRefusesAndWritesThemOnceItCan() throws IOException {
     Path directory = disk.resolve("not-there-yet");

@@ -27,14 +27,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** A home that keeps its books in memory: the other side of the host's protocol. */
+/** Implements the home's side of the home-host protocol, with job records in memory. */
 final class FakeHome {
   private static final long LEASE_MILLIS = 10_000;
 
   final BooksId books = new BooksId(NodeName.of("alpha"), "test", 1, 1);
   final List<String> wrong = new ArrayList<>();
 
-  /** From the safe point at the source to the first step at the target, by move. */
+  /**
+   * The downtime of each migration, from the safe point on the source to the start on the target.
+   */
   final List<Long> pausesMillis = new ArrayList<>();
 
   private final BiConsumer<NodeName, WireMessage> send;
@@ -42,7 +44,7 @@ final class FakeHome {
   private final Map<HostId, Long> reports = new HashMap<>();
   private long seq;
 
-  /** One process. */
+  /** The state of one task. */
   static final class Kept {
     final ProcessId id;
     final JobSpec spec;
@@ -99,7 +101,7 @@ final class FakeHome {
     return kept.moves;
   }
 
-  /** What was placed and has not been heard of is said again. */
+  /** Resends the start order of every task that has not been reported as running. */
   synchronized void tick() {
     for (Kept kept : processes.values()) {
       if (!kept.runs && !over(kept)) {
@@ -123,7 +125,8 @@ final class FakeHome {
     long answers = reports.getOrDefault(to, 0L);
     List<Order> granted = new ArrayList<>();
     for (Order order : orders) {
-      // Without a report that it answers, a lease of nothing; the host waits for the next.
+      // The host can use a lease only if the orders answer a report; otherwise it waits for the
+      // next orders.
       granted.add(
           order instanceof Order.Start start && start.leaseMillis() == 0
               ? start(processes.get(start.id()), LEASE_MILLIS)

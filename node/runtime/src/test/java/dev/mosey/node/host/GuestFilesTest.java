@@ -18,11 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a node lends to the programs of its users. */
+/** Tests the files that a node makes available to each user's tasks. */
 class GuestFilesTest {
   @TempDir Path directory;
 
-  /** Where blobs are: on the file system of the guests, or on another one. */
+  /**
+   * Runs with the blob store on the same file system as the guest directories, and on a different
+   * one.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"/tmp", "/dev/shm"})
   void aBlobIsReadByOneUserAndChangedByNone(String blobsOn) throws IOException {
@@ -52,7 +55,9 @@ class GuestFilesTest {
     }
   }
 
-  /** What an earlier session has left goes, whatever its user has made of it. */
+  /**
+   * Directories from an earlier session are deleted even if the user has removed their permissions.
+   */
   @Test
   void whatGuestsHaveLeftGoesButForThoseThatRunOn() throws IOException {
     try (TestUsers people = new TestUsers(TestUsers.open(directory))) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How far a program may write ahead while its home is away. */
+/** Tests how much output a host buffers while the home is unreachable. */
 class HomeAwayOutputTest {
   private static final int MEBI = 1 << 20;
 
@@ -49,17 +49,17 @@ class HomeAwayOutputTest {
       Path far = directory.resolve("far");
       Path further = directory.resolve("further");
       bench.home = false;
-      // What lies in its pipes comes on top: 1 MiB at most.
+      // The program's pipes hold up to 1 MiB more.
       String script =
           writes(4 * MEBI) + "touch " + far + "; " + writes(2 * MEBI) + "touch " + further;
       bench.start(HostSpecs.shell(MoveMode.NEVER, script), null);
       bench.await(BodyStarted.class);
       long end = System.nanoTime() + 60_000_000_000L;
       while (Files.notExists(far)) {
-        assertThat(System.nanoTime()).as("it goes on").isLessThan(end);
+        assertThat(System.nanoTime()).as("the program reaches the buffer limit").isLessThan(end);
         LockSupport.parkNanos(1_000_000);
       }
-      // sleeps because that nothing happens takes a while to be seen
+      // sleeps because the test checks that the program stays blocked
       Thread.sleep(500);
       assertThat(further).doesNotExist();
       bench.home = true;
@@ -69,7 +69,9 @@ class HomeAwayOutputTest {
         bench.await(OutputTakenAll.class);
       }
       assertThat(bench.stdout()).isEqualTo("x".repeat(6 * MEBI));
-      assertThat(bench.room.take(Integer.MAX_VALUE)).as("all is given back").isEqualTo(64 * MEBI);
+      assertThat(bench.room.take(Integer.MAX_VALUE))
+          .as("all buffer space is released")
+          .isEqualTo(64 * MEBI);
     }
   }
 

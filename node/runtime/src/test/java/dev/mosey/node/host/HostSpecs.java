@@ -19,7 +19,7 @@ final class HostSpecs {
     return command(move, "sh", "-c", script);
   }
 
-  /** One that is asked to save itself so often. */
+  /** Returns a shell job that is checkpointed at the given interval. */
   static JobSpec saving(long everyMillis, String script) {
     return of(
         Kind.COMMAND,
@@ -57,7 +57,7 @@ final class HostSpecs {
         null);
   }
 
-  /** One that is brought its files; its working directory is nowhere. */
+  /** Returns a shell job with staged files and a working directory that does not exist. */
   static JobSpec staged(Blob in, List<String> out, String script) {
     JobSpec spec = in("/no/such/directory", "sh", "-c", script);
     return new JobSpec(
@@ -100,7 +100,7 @@ final class HostSpecs {
     return Json.parse(Json.bytes(same.put("grace_millis", millis)), JobSpec.class);
   }
 
-  /** The same of another user. */
+  /** Returns a copy of the spec that belongs to the given user. */
   static JobSpec of(String user, JobSpec spec) {
     ObjectNode same = Json.MAPPER.valueToTree(spec);
     return Json.parse(Json.bytes(same.put("user", user)), JobSpec.class);
@@ -128,13 +128,13 @@ final class HostSpecs {
         kind, move, command, directory, env, stdin, timeLimitMillis, jar, className, 0, null, 0);
   }
 
-  /** The content of a script, under its name and with its arguments. */
+  /** Returns a job that runs a script blob. The command holds the script's name and arguments. */
   static JobSpec script(MoveMode move, Blob script, String... command) {
     return of(
         Kind.COMMAND, move, List.of(command), "/tmp", null, null, 0, null, null, 0, script, 0);
   }
 
-  /** One that may be idle for so long. */
+  /** Returns a shell job with an idle limit. */
   static JobSpec idle(long limitMillis, MoveMode move, String script) {
     return of(
         Kind.COMMAND,

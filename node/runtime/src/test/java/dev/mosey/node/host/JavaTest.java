@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Java programs, in a worker JVM and inside the daemon: the same in both. */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+/** Tests that Java programs behave the same in a worker JVM and inside the daemon. */
+@Order(1) // This class is slow, so it starts first.
 class JavaTest {
   @TempDir Path directory;
   private ProcessFixture bench;
@@ -109,7 +109,7 @@ class JavaTest {
     bench.await(BodyEnded.class);
     Path file = bench.blobs.path(image.blob().sha256());
     byte[] bytes = Files.readAllBytes(file);
-    // The last byte of a number: the program could be made from it, and would go astray.
+    // Corrupt the last byte of a number, so that the state would still deserialize but be wrong.
     bytes[bytes.length - 1] ^= 1;
     Files.write(file, bytes);
     bench.start(HostSpecs.java(jar, Programs.Walk.class, "400000"), image);
@@ -202,7 +202,9 @@ class JavaTest {
     return image;
   }
 
-  /** Goes on from the one when the other was read ahead; to its end. */
+  /**
+   * Prefetches one image, resumes the program from another (or the same) and runs it to completion.
+   */
   private void goOn(Image from, Image readAhead, Path trace) throws Exception {
     JobSpec spec = HostSpecs.java(jar, Programs.Traced.class, trace.toString());
     bench.bodies.warm(ProcessFixture.ID, spec).toCompletableFuture().get(60, TimeUnit.SECONDS);
@@ -219,7 +221,7 @@ class JavaTest {
     Path trace = directory.resolve("trace");
     Image image = imageOf(trace);
     goOn(image, image, trace);
-    assertThat(trace).as("made once, read once").hasContent("xx");
+    assertThat(trace).as("created once, deserialized once").hasContent("xx");
   }
 
   @Test
@@ -244,6 +246,6 @@ class JavaTest {
     Image wrong = imageOf(other);
     goOn(imageOf(trace), wrong, trace);
     assertThat(trace).hasContent("xx");
-    assertThat(other).as("read in vain").hasContent("xx");
+    assertThat(other).as("prefetched but unused").hasContent("xx");
   }
 }

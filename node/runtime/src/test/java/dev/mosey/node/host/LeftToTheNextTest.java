@@ -32,10 +32,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What one daemon leaves to the next, which may be of a newer version: could that not read it, the
- * commands would end that run, or an end that their home has not heard of would be forgotten. The
- * golden files are never written again: fields are only added. To add one, run with {@code
- * -Dmosey.golden.write=true} while it is absent.
+ * Tests that a newer daemon can read the state that its predecessor hands over. Otherwise, running
+ * commands would be killed and unreported exits lost.
+ *
+ * <p>Golden files are never rewritten, because fields are only added. To create a missing file, run
+ * with {@code -Dmosey.golden.write=true}.
  */
 class LeftToTheNextTest {
   private static final ProcessId ID = ProcessId.parse("alpha.17");

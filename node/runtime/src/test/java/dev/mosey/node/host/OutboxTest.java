@@ -14,7 +14,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** Output arrives complete and in order at a home that loses, repeats and delays. */
+/**
+ * Tests that output reaches the home complete and in order despite lost, duplicated and delayed
+ * messages.
+ */
 class OutboxTest {
   private static final ProcessId ID = ProcessId.parse("alpha.1");
   private static final int WINDOW = 64 * 1024;
@@ -91,7 +94,7 @@ class OutboxTest {
     List<Integer> answers = new ArrayList<>();
     int total = random.nextInt(home.length);
     for (long now = 0; written.size() < total || !box.empty(); now += 1 + random.nextInt(20)) {
-      assertThat(now).as("seed %d ends", seed).isLessThan(1_000_000);
+      assertThat(now).as("seed %d terminates", seed).isLessThan(1_000_000);
       if (written.size() < total && random.nextInt(3) > 0) {
         byte[] piece = new byte[1 + random.nextInt(Math.min(total - written.size(), 50_000))];
         random.nextBytes(piece);

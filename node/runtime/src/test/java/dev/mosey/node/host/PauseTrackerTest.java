@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a host says of the images that its bodies pack. */
+/** Tests the metadata that a host reports for checkpoint images. */
 class PauseTrackerTest {
   private final List<Image> saved = new ArrayList<>();
   private long wallMillis = 1_000_000;

@@ -45,7 +45,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** One process under the real keeper, with a home that only takes output. */
+/** Runs one task under the real keeper, with a stub home that only accepts output. */
 final class ProcessFixture implements AutoCloseable {
   static final HostId SELF = new HostId(NodeName.of("beta"), 1);
   static final NodeName HOME = NodeName.of("alpha");
@@ -60,13 +60,13 @@ final class ProcessFixture implements AutoCloseable {
   final WorkloadFactory bodies;
   final Attachments attachments = new Attachments(StreamSettings.defaults().attached());
 
-  /** Whether the home answers. */
+  /** True while the home acknowledges output. */
   volatile boolean home = true;
 
-  /** For what is written while the home does not answer. */
+  /** Buffer space for output that is written while the home is unreachable. */
   final OutputBufferPool room = new OutputBufferPool(64 << 20);
 
-  /** What the kernel counts. */
+  /** Stands in for /proc/vmstat. */
   final Path counters;
 
   final AtomicInteger messages = new AtomicInteger();
@@ -124,7 +124,8 @@ final class ProcessFixture implements AutoCloseable {
             1 << 20,
             16 << 20,
             Duration.ofSeconds(10));
-    // A keeper that ends has all killed that bears its fence: of each test its own.
+    // When a keeper exits, all processes with its fence are killed, so each test needs a unique
+    // fence.
     return Keepers.start(settings, "host-test-" + UUID.randomUUID(), why -> {});
   }
 
@@ -133,7 +134,7 @@ final class ProcessFixture implements AutoCloseable {
       keeper.heartbeat();
       keeper.requestUsage();
       try {
-        // sleeps because a heartbeat is a matter of time alone
+        // sleeps because heartbeats are periodic
         Thread.sleep(500);
       } catch (InterruptedException e) {
         return;
@@ -141,7 +142,7 @@ final class ProcessFixture implements AutoCloseable {
     }
   }
 
-  /** Starts the next incarnation of a job's only task here. */
+  /** Starts the next attempt of the job's only task. */
   ActorRef<ProcessCommand> start(JobSpec spec, Image image) {
     return start(spec, image, null, Long.MAX_VALUE);
   }
@@ -164,7 +165,7 @@ final class ProcessFixture implements AutoCloseable {
         room);
   }
 
-  /** Goes on with the first incarnation, as the daemon before has left it. */
+  /** Adopts the first attempt from the state that a previous daemon handed over. */
   void adopt(JobSpec spec, HostHandoverState.Kept kept) {
     StartBody start = new StartBody(ID, 1, spec, null, null, Long.MAX_VALUE, Map.of());
     Guest guest =
@@ -206,7 +207,10 @@ final class ProcessFixture implements AutoCloseable {
             GuestProcess.adopted(shared(), start, carried, bodies.make(start, null), () -> {}));
   }
 
-  /** The next input of this kind; others before it are passed over, except failures. */
+  /**
+   * Waits for the next event of the given type and skips others. Fails if the workload exits, is
+   * lost or fails to start first.
+   */
   <T extends HostInput> T await(Class<T> type) {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
     try {
@@ -252,7 +256,7 @@ final class ProcessFixture implements AutoCloseable {
     kit.shutdownTestKit();
   }
 
-  /** The home: takes what comes in order, as long as it answers. */
+  /** A stub home that appends and acknowledges in-order output while it is reachable. */
   private final class HomePost implements Transport {
     @Override
     public HostId self() {

@@ -35,8 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two hosts and a home, with the real keeper, over a post that may fail. */
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+/** Tests two hosts and a home with the real keeper and an unreliable transport. */
+@Order(1) // This class is slow, so it starts first.
 class ProcessHostTest {
   private static final String SAVING =
       """
@@ -45,7 +45,10 @@ class ProcessHostTest {
       while [ $i -lt 100 ] || [ ! -e %s ]; do echo "line $((i=i+1))"; sleep 0.05; done; exit 4
       """;
 
-  /** For a post that loses much: who waits two seconds before each repetition, waits long. */
+  /**
+   * Shortens the resend interval, because the default of two seconds makes tests with heavy message
+   * loss slow.
+   */
   private static final HostSettings IMPATIENT =
       HostSettings.from(ConfigFactory.parseString("mosd.processes.output.resend = 200ms"));
 
@@ -67,7 +70,7 @@ class ProcessHostTest {
         HostId host = job % 2 == 0 ? TwoHosts.BETA : TwoHosts.GAMMA;
         all.add(two.home.place(ProcessId.parse("alpha." + job), spec, null, host));
       }
-      two.await("all ended", () -> all.stream().allMatch(two.home::over));
+      two.await("all tasks finish", () -> all.stream().allMatch(two.home::over));
       String expected =
           IntStream.rangeClosed(1, 20_000).mapToObj(n -> n + "\n").collect(Collectors.joining());
       for (int job = 1; job <= 8; job++) {
@@ -105,10 +108,11 @@ class ProcessHostTest {
         if (two.home.moves(kept) > 1) {
           Files.writeString(enough, "");
         }
-        two.await("it runs", () -> two.home.over(kept) || two.home.runs(kept));
+        two.await("the task is running", () -> two.home.over(kept) || two.home.runs(kept));
         int before = two.home.log(kept, 1).length();
         two.await(
-            "it goes on", () -> two.home.over(kept) || two.home.log(kept, 1).length() > before);
+            "the task writes more output",
+            () -> two.home.over(kept) || two.home.log(kept, 1).length() > before);
         if (!two.home.over(kept)) {
           failed.add(two.move(kept.id, two.home.hostOf(kept)));
         }
@@ -137,7 +141,7 @@ class ProcessHostTest {
             }
           });
       Files.createFile(enough);
-      two.await("it ends", () -> two.home.over(kept));
+      two.await("the task finishes", () -> two.home.over(kept));
       String log = two.home.log(kept, 1);
       assertThat(log).isEqualTo(lines(Math.max(100, (int) log.lines().count())));
       assertThat(kept.exit).isEqualTo(Exit.code(4));
@@ -152,10 +156,10 @@ class ProcessHostTest {
           HostSpecs.shell(
               MoveMode.RESTART, "echo begun on $MOSEY_HOST; [ $MOSEY_HOST = gamma ] || sleep 60");
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("it speaks", () -> two.home.log(kept, 1).contains("beta"));
-      two.await("it runs", () -> two.home.runs(kept));
+      two.await("the task writes output", () -> two.home.log(kept, 1).contains("beta"));
+      two.await("the task is running", () -> two.home.runs(kept));
       assertThat(two.move(kept.id, TwoHosts.BETA)).isNull();
-      two.await("it ends", () -> two.home.over(kept));
+      two.await("the task finishes", () -> two.home.over(kept));
       assertThat(two.home.log(kept, 1)).isEqualTo("begun on gamma\n");
       assertThat(kept.exit).isEqualTo(Exit.code(0));
     }
@@ -170,13 +174,13 @@ class ProcessHostTest {
               HostSpecs.shell(MoveMode.RESTART, "sleep 60"),
               null,
               TwoHosts.BETA);
-      two.await("it runs", () -> two.home.runs(kept));
+      two.await("the task is running", () -> two.home.runs(kept));
       FileBlobs gamma = two.blobs.get(TwoHosts.GAMMA.node());
       gamma.full = true;
-      two.await("the host has seen it", () -> two.look(TwoHosts.GAMMA).diskFull());
+      two.await("the host reports the new disk state", () -> two.look(TwoHosts.GAMMA).diskFull());
       assertThat(two.move(kept.id, TwoHosts.BETA)).contains("the node's disk is full");
       gamma.full = false;
-      two.await("the host has seen it", () -> !two.look(TwoHosts.GAMMA).diskFull());
+      two.await("the host reports the new disk state", () -> !two.look(TwoHosts.GAMMA).diskFull());
       assertThat(two.move(kept.id, TwoHosts.BETA)).isNull();
     }
   }
@@ -188,7 +192,7 @@ class ProcessHostTest {
       two.blobs.get(TwoHosts.GAMMA.node()).full = true;
       JobSpec spec = HostSpecs.with(null, input, 0, "cat");
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.GAMMA);
-      two.await("it is refused", () -> two.home.over(kept));
+      two.await("the task is refused", () -> two.home.over(kept));
       assertThat(kept.refused).isEqualTo("NO_SPACE: disk full");
     }
   }
@@ -206,13 +210,13 @@ class ProcessHostTest {
       Blob jar = two.blobs.get(two.home.books.home()).put(bytes);
       JobSpec spec = HostSpecs.java(jar, Programs.Heavy.class, String.valueOf(4 << 20));
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("it runs", () -> two.home.runs(kept));
+      two.await("the task is running", () -> two.home.runs(kept));
       ActorRef<ProcessHost.Command> beta = two.hosts.get(TwoHosts.BETA.node());
       TestProbe<ProcessHost.Guests> watcher = two.kit.createTestProbe();
       beta.tell(new ProcessHost.Watch(watcher.getRef()));
       List<ProcessHost.GuestView> seen = new ArrayList<>();
       two.await(
-          "a part of it is told",
+          "only part of the image is reported as dirty",
           () -> {
             seen.addAll(watcher.receiveMessage(Duration.ofSeconds(30)).guests());
             return seen.getLast().dirtyBytes() < seen.getLast().imageBytes();
@@ -222,7 +226,10 @@ class ProcessHostTest {
     }
   }
 
-  /** Inside the daemon thirty moves take a moment; each with a JVM of its own takes its start. */
+  /**
+   * Migrations inside the daemon are fast. Untrusted programs start a JVM for each migration, so
+   * they migrate less often.
+   */
   @ParameterizedTest(name = "trusted={0}, moves={1}")
   @CsvSource({"true, 30", "false, 3"})
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -241,11 +248,11 @@ class ProcessHostTest {
       FakeHome.Kept still = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.GAMMA);
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.2"), spec, null, TwoHosts.BETA);
       while (two.home.moves(kept) < moves) {
-        two.await("it runs", () -> two.home.runs(kept));
+        two.await("the task is running", () -> two.home.runs(kept));
         two.move(kept.id, two.home.hostOf(kept));
       }
       Files.createFile(moved);
-      two.await("both end", () -> two.home.over(kept) && two.home.over(still));
+      two.await("both tasks finish", () -> two.home.over(kept) && two.home.over(still));
       assertThat(kept.exit).isEqualTo(Exit.code(3));
       assertThat(two.home.log(kept, 1)).isEqualTo(two.home.log(still, 1)).contains("ends at");
       assertThat(two.home.wrong).isEmpty();

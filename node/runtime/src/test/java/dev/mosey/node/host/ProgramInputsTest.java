@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What programs are given to begin with: they get it as it was, or don't begin. */
+/** Tests that a program either receives its input blobs intact or does not start. */
 class ProgramInputsTest {
   @TempDir Path directory;
 
@@ -28,7 +28,7 @@ class ProgramInputsTest {
       for (int job = 1; job <= 3; job++) {
         FakeHome.Kept kept =
             two.home.place(ProcessId.parse("alpha." + job), spec, null, TwoHosts.BETA);
-        two.await("it ends", () -> two.home.over(kept));
+        two.await("the task finishes", () -> two.home.over(kept));
         assertThat(two.home.log(kept, 1)).isEqualTo("as it was");
         Path copy = two.blobs.get(TwoHosts.BETA.node()).path(input.sha256());
         if (job == 1) {
@@ -57,7 +57,7 @@ class ProgramInputsTest {
       Blob script = atHome.put("sleep 60".getBytes(UTF_8));
       JobSpec spec = HostSpecs.script(MoveMode.RESTART, script, "job.sh");
       FakeHome.Kept kept = two.home.place(ProcessId.parse("alpha.1"), spec, null, TwoHosts.BETA);
-      two.await("it runs", () -> two.home.runs(kept));
+      two.await("the task is running", () -> two.home.runs(kept));
       Files.delete(atHome.path(script.sha256()));
       assertThat(two.move(kept.id, TwoHosts.BETA)).contains("cannot fetch the job's input files");
       assertThat(two.home.runs(kept)).isTrue();

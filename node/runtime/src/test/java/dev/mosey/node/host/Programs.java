@@ -15,14 +15,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Programs for the tests, and the jar that has them. */
+/** Sample Java programs for tests, and a jar that contains them. */
 final class Programs {
-  /** How long a step takes: a constant, for the classes in the jar do without this one. */
+  /**
+   * The duration of a step. Must be a compile-time constant, because the enclosing class is not in
+   * the jar.
+   */
   private static final long STEP_NANOS = 1_000_000;
 
   private Programs() {}
 
-  /** A jar with these classes and their nested ones. */
+  /** Builds a jar with the sample programs and their state classes. */
   static byte[] jar() {
     return ClassJar.of(
         Walk.class,
@@ -42,11 +45,11 @@ final class Programs {
   }
 
   /**
-   * Walks at random, prints on the way, ends with where it is: after as many steps as it is told,
-   * and not before the file is there that it may be given as well.
+   * Performs a random walk and prints its positions. The first argument is the number of steps. The
+   * optional second argument names a file that must exist before the program exits.
    */
   public static final class Walk implements Program<Walk.WalkState> {
-    /** Where it is. */
+    /** The progress of the walk. {@code until} is the file to wait for, or null. */
     public record WalkState(
         long steps, String until, long done, long random, double place, double[] visited) {}
 
@@ -94,7 +97,7 @@ final class Programs {
 
   /** Throws in its third step. */
   public static final class Fails implements Program<Fails.FailsState> {
-    /** How often it stepped. */
+    /** The number of completed steps. */
     public record FailsState(int steps) {}
 
     @Override
@@ -116,9 +119,9 @@ final class Programs {
     }
   }
 
-  /** Has a state that can't be written. */
+  /** Has a state that cannot be serialized. */
   public static final class Stuck implements Program<Stuck.StuckState> {
-    /** A thread can't travel. */
+    /** Holds a thread, which is not serializable. */
     public record StuckState(Thread thread) {}
 
     @Override
@@ -138,11 +141,14 @@ final class Programs {
     }
   }
 
-  /** Leaves a trace whenever its state is made or read; steps until another file is there. */
+  /**
+   * Appends to a trace file whenever its state is created or deserialized. Runs until a file with
+   * the added suffix ".end" exists.
+   */
   public static final class Traced implements Program<Traced.TracedState> {
-    /** Where its trace is; null while somebody only tries whether it can be read. */
+    /** Holds the path of the trace file, which is null during a trial deserialization. */
     public record TracedState(String file) {
-      /** Leaves the trace. */
+      /** Appends one character to the trace file. */
       public TracedState {
         if (file != null) {
           try {
@@ -174,7 +180,7 @@ final class Programs {
     }
   }
 
-  /** Keeps the streams that it found when it was loaded, as loggers do. */
+  /** Caches stdout and stderr during class loading, as loggers do. */
   public static final class Loud implements Program<Loud.LoudState> {
     private static final PrintStream OUT = System.out;
     private static final PrintStream ERR = System.err;
@@ -183,7 +189,7 @@ final class Programs {
       OUT.println("loaded");
     }
 
-    /** How often it stepped. */
+    /** The number of completed steps. */
     public record LoudState(int steps) {}
 
     @Override
@@ -204,7 +210,7 @@ final class Programs {
     }
   }
 
-  /** Fails when it is loaded. */
+  /** Throws in its static initializer. */
   public static final class Broken implements Program<String> {
     private static final String STATE = state();
 
@@ -229,9 +235,9 @@ final class Programs {
     }
   }
 
-  /** Carries as many bytes as it is told. */
+  /** Has a state whose size in bytes is given by the first argument. */
   public static final class Heavy implements Program<Heavy.HeavyState> {
-    /** What it carries. */
+    /** The step count and the payload. */
     public record HeavyState(long done, byte[] load) {}
 
     @Override
@@ -254,6 +260,6 @@ final class Programs {
     }
   }
 
-  /** Is none. */
+  /** A class that does not implement {@code Program}. */
   public static final class NoProgram {}
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs that stand still while the owner of their machine needs it. */
+/** Tests suspending tasks while the machine's owner is active. */
 class RestTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -37,7 +37,10 @@ class RestTest {
     bench.close();
   }
 
-  /** One process, which runs until there is a file; a shell may stop in the middle of a fork. */
+  /**
+   * Returns a command that runs until the file "go" exists. Uses a single Perl process, because a
+   * shell could be stopped in the middle of a fork.
+   */
   private String[] waiting() {
     String program = "until (-e $ARGV[0]) { select undef, undef, undef, 0.02 } print qq(done\\n)";
     return new String[] {"perl", "-e", program, directory.resolve("go").toString()};
@@ -64,7 +67,7 @@ class RestTest {
   private void awaitState(boolean stands) {
     Await.until(
         PATIENCE,
-        stands ? "it stands still" : "it runs",
+        stands ? "the process is stopped" : "the process is running",
         () -> state() != ' ' && (state() == 'T') == stands,
         () -> "state " + state());
   }
@@ -101,7 +104,7 @@ class RestTest {
     bench.await(BodyStarted.class);
     process.tell(new ProcessCommand.Rest(true));
     awaitState(true);
-    // sleeps because a time limit is a matter of time alone
+    // sleeps because the time limit must elapse while the task is suspended
     LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
     assertThat(state()).isEqualTo('T');
     Files.createFile(directory.resolve("go"));

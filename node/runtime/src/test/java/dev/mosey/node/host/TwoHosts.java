@@ -42,7 +42,10 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Two hosts and a home in one JVM, and between them a post that loses, repeats and delays. */
+/**
+ * Runs two hosts and a home in one JVM, connected by a transport that drops, duplicates and delays
+ * messages.
+ */
 final class TwoHosts implements AutoCloseable {
   static final HostId BETA = new HostId(NodeName.of("beta"), 1);
   static final HostId GAMMA = new HostId(NodeName.of("gamma"), 1);
@@ -58,7 +61,7 @@ final class TwoHosts implements AutoCloseable {
   private final double lost;
 
   /**
-   * @param lost which share of the messages is lost, and as many are repeated or late
+   * @param lost the fraction of messages to drop; the same fraction is duplicated or delayed
    */
   TwoHosts(Path directory, long seed, double lost, HostSettings settings) {
     this.random = new Random(seed);
@@ -148,7 +151,9 @@ final class TwoHosts implements AutoCloseable {
     }
   }
 
-  /** Moves it to the other host; null when it is there, else why not. */
+  /**
+   * Migrates the task to the other host. Returns null on success, or the reason for the failure.
+   */
   String move(ProcessId id, HostId from) {
     TestProbe<ProcessHost.MoveOutcome> probe = kit.createTestProbe();
     HostId target = from.equals(BETA) ? GAMMA : BETA;
@@ -172,7 +177,7 @@ final class TwoHosts implements AutoCloseable {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() > end) {
-        throw new AssertionError("not within 60 s: " + what);
+        throw new AssertionError("timed out after 60 s waiting for: " + what);
       }
       LockSupport.parkNanos(1_000_000);
     }
@@ -203,7 +208,7 @@ final class TwoHosts implements AutoCloseable {
     }
   }
 
-  /** Remembers nothing: these hosts are not restarted. */
+  /** Stores nothing, because these hosts are never restarted. */
   private static final class Forgetful implements HostStateStore {
     @Override
     public Collection<BooksId> books() {

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every kind of program in a shared cluster: it runs as its user, and so does all that is its. */
+/**
+ * Tests that workloads in a multi-user cluster run as the job's user and that their files are
+ * private.
+ */
 class UserBodiesTest {
   @TempDir Path directory;
   private TestUsers people;
@@ -107,7 +110,9 @@ class UserBodiesTest {
     bench.await(BodyStarted.class);
     Path work = directory.resolve("processes/alpha.17-1/work");
     dev.mosey.node.testcluster.Await.until(
-        Duration.ofSeconds(20), "it works", () -> Files.exists(work.resolve("where")));
+        Duration.ofSeconds(20),
+        "the script has written its files",
+        () -> Files.exists(work.resolve("where")));
     assertThat(people.shell(BOB, "cat " + work + "/out")).contains("Permission denied");
     assertThat(people.shell(ANN, "cat " + work + "/out; touch " + work + "/go")).isEqualTo("hello");
     BodyEnded ended = bench.await(BodyEnded.class);
@@ -133,7 +138,7 @@ class UserBodiesTest {
     assertThat(people.shell(ANN, "cat " + lent)).isEqualTo("given");
   }
 
-  /** What lies there when it is asked for is of no use to whoever may not read it. */
+  /** Other users must not be able to read the checkpoint directory. */
   @Test
   void aProgramThatSavesItselfGoesOnAsItsUser() throws IOException {
     String script =

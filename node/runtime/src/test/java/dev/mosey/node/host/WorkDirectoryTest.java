@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands whose files are brought to them and back, under the real keeper. */
+/** Tests staging of input and result files under the real keeper. */
 class WorkDirectoryTest {
   @TempDir Path directory;
   private ProcessFixture bench;

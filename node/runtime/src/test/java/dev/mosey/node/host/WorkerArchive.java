@@ -12,18 +12,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * One archive of a worker's classes for all hosts of these tests, as an installation has one. Else
- * each would make its own, with a JVM more, while its first workers start without.
+ * Shares one worker class archive among all test hosts, as an installation does. Otherwise each
+ * host would start an extra JVM to build an archive, and its first workers would run without one.
  */
 final class WorkerArchive {
   private static Path made;
 
   private WorkerArchive() {}
 
-  /** Puts it where a host looks for its own, whose guests have their directory in this one. */
+  /** Links the archive into the parent of a host's guest directory, where the host looks for it. */
   static void lendTo(Path directory) {
     if (Files.isDirectory(ClassLocation.of(Worker.class))) {
-      return; // under mvn test: the JDK makes archives of jars only
+      return; // mvn test uses class directories, but the JDK archives only jars
     }
     try {
       Path archive = made();

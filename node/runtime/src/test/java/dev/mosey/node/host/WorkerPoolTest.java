@@ -52,10 +52,10 @@ class WorkerPoolTest {
   @Test
   void itIsWarmWhenAWorkerWaitsForItsTaskAndNotBefore() throws Exception {
     CompletableFuture<Void> warm = pool.warm(kind);
-    assertThat(warm).as("a JVM takes its time").isNotDone();
-    assertThat(pool.warm(kind)).as("asked again").isSameAs(warm);
+    assertThat(warm).as("the JVM is still starting").isNotDone();
+    assertThat(pool.warm(kind)).as("repeated request").isSameAs(warm);
     warm.get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("it is there").isSameAs(warm);
+    assertThat(pool.warm(kind)).as("the ready worker is reused").isSameAs(warm);
   }
 
   @Test
@@ -63,11 +63,13 @@ class WorkerPoolTest {
     CompletableFuture<Void> warm = pool.warm(kind);
     CompletableFuture<Void> first = pool.promise(ProcessId.parse("alpha.1"), kind);
     CompletableFuture<Void> second = pool.promise(ProcessId.parse("alpha.2"), kind);
-    assertThat(first).as("the one that is there").isSameAs(warm);
-    assertThat(second).as("another").isNotSameAs(first);
-    assertThat(pool.promise(ProcessId.parse("alpha.2"), kind)).as("its own").isIn(first, second);
+    assertThat(first).as("the existing worker").isSameAs(warm);
+    assertThat(second).as("a new worker").isNotSameAs(first);
+    assertThat(pool.promise(ProcessId.parse("alpha.2"), kind))
+        .as("a repeated reservation starts no worker")
+        .isIn(first, second);
     CompletableFuture.allOf(first, second).get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("what was promised is as good for who just asks").isDone();
+    assertThat(pool.warm(kind)).as("a reserved worker satisfies a warmup request").isDone();
   }
 
   @Test
@@ -99,6 +101,6 @@ class WorkerPoolTest {
     CompletableFuture<Void> warm = pool.warm(kind);
     pool.close();
     warm.get(60, TimeUnit.SECONDS);
-    assertThat(pool.warm(kind)).as("another").isNotSameAs(warm);
+    assertThat(pool.warm(kind)).as("a new worker").isNotSameAs(warm);
   }
 }

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a daemon says to its keeper, which may be of the version before: it was left to this daemon.
- * Whoever changes a frame raises {@link Frames#PROTOCOL_VERSION}, and runs this once with {@code
- * -Dmosey.golden.write=true}.
+ * Pins the encoding of the frames that a daemon sends to its keeper, which may have been inherited
+ * from an older version. After changing a frame, increase {@link Frames#PROTOCOL_VERSION} and run
+ * this test once with {@code -Dmosey.golden.write=true}.
  */
 class FramesTest {
   private static Map<String, Consumer<Frames>> frames() {

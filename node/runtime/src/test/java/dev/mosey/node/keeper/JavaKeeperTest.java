@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
-/** The keeper for machines without a C compiler keeps the same contract. */
+/** Runs the keeper contract against the Java fallback for machines without a C compiler. */
 class JavaKeeperTest extends KeeperContract {
   private static final int BODIES = 30;
 
@@ -15,7 +15,7 @@ class JavaKeeperTest extends KeeperContract {
     return new JavaKeeper(settings, Keeping.newMark(), _ -> {});
   }
 
-  /** For a moment it has no environment, by which it is found. */
+  /** The keeper finds processes by their environment, which is briefly empty during exec. */
   @Test
   void endsWhatBecomesAnotherProgramWithoutPause() throws IOException {
     Files.writeString(directory.resolve("again"), "exec /bin/sh again\n");

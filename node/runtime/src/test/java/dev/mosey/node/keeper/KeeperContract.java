@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What every keeper must do; run for each of them by a subclass. */
+/** Tests that every keeper implementation must pass. Each implementation has a subclass. */
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
 abstract class KeeperContract {
   private static final int FLOOD_BYTES = 10 << 20;
@@ -205,12 +205,14 @@ abstract class KeeperContract {
   @Test
   void carriesControlBytesBothWaysBesideAFloodOfOutput() {
     Recorder recorder = new Recorder();
-    recorder.granting.set(false); // stdout is blocked all the while
+    recorder.granting.set(false); // keep stdout blocked
     String script = "(yes | head -c 10000000; sleep 60) & read line <&3; echo \"got $line\" >&4";
     KeeperWorkload body =
         keeper.spawn(Keeping.shell(script).control().outputCreditBytes(1000).build(), recorder);
     body.write(WorkloadStream.CONTROL, "hello\n".getBytes(StandardCharsets.UTF_8));
-    Keeping.await("an answer", () -> recorder.text(WorkloadStream.CONTROL).equals("got hello\n"));
+    Keeping.await(
+        "a reply on the control stream",
+        () -> recorder.text(WorkloadStream.CONTROL).equals("got hello\n"));
     recorder.granting.set(true);
     body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
     assertThat(recorder.exit().value()).isZero();
@@ -251,15 +253,15 @@ abstract class KeeperContract {
     recorder.granting.set(false);
     WorkloadSpec spec = Keeping.shell("yes", mark).outputCreditBytes(100_000).build();
     KeeperWorkload body = keeper.spawn(spec, recorder);
-    Keeping.await("its credit is used up", () -> recorder.received.get() >= 100_000);
+    Keeping.await("the output credit is used up", () -> recorder.received.get() >= 100_000);
     long pid = Keeping.get(recorder.started);
-    awaitState("blocked while it writes", pid, 'S');
+    awaitState("the process blocks in write", pid, 'S');
     int atRest = recorder.received.get();
-    // Another body's whole life passes without a byte more.
+    // No more output may arrive while another workload runs to completion.
     run("true").exit();
     assertThat(recorder.received.get()).isEqualTo(atRest).isLessThan(300_000);
     body.grantOutput(50_000);
-    Keeping.await("more", () -> recorder.received.get() >= atRest + 50_000);
+    Keeping.await("more output", () -> recorder.received.get() >= atRest + 50_000);
     body.kill();
     body.grantOutput(WorkloadSpec.CREDIT_BYTES_MAX);
     assertThat(recorder.exit().signalled()).isTrue();
@@ -272,8 +274,9 @@ abstract class KeeperContract {
     WorkloadSpec spec = Keeping.shell("printf 0123456789").outputCreditBytes(4).build();
     KeeperWorkload body = keeper.spawn(spec, recorder);
     Keeping.await(
-        "what the credit allows", () -> recorder.text(WorkloadStream.STDOUT).length() >= 4);
-    Keeping.await("its end", () -> !ProcessHandle.of(Keeping.get(recorder.started)).isPresent());
+        "output up to the credit", () -> recorder.text(WorkloadStream.STDOUT).length() >= 4);
+    Keeping.await(
+        "the process exits", () -> !ProcessHandle.of(Keeping.get(recorder.started)).isPresent());
     run("true").exit();
     if (keeper.supervision() == Keeper.Supervision.STRONG) {
       assertThat(recorder.exited).isNotDone();
@@ -287,7 +290,7 @@ abstract class KeeperContract {
   void whoWritesWhatNobodyReadsAnyMoreLearnsItAndNobodyElseDoes() {
     Recorder recorder = new Recorder();
     KeeperWorkload body = keeper.spawn(Keeping.shell("yes; echo $? >&2; exit 5").build(), recorder);
-    Keeping.await("its output", () -> !recorder.text(WorkloadStream.STDOUT).isEmpty());
+    Keeping.await("the first output", () -> !recorder.text(WorkloadStream.STDOUT).isEmpty());
     body.end(WorkloadStream.STDOUT);
     assertThat(recorder.exit().value()).isEqualTo(5);
     assertThat(recorder.text(WorkloadStream.STDERR)).isEqualTo("141\n");
@@ -301,7 +304,7 @@ abstract class KeeperContract {
     Keeping.await("ready", () -> recorder.text(WorkloadStream.STDOUT).contains("ready"));
     body.signal(10, KeeperWorkload.Scope.GROUP);
     WorkloadExit exit =
-        recorder.exit(); // sleep gets the signal as well, which ends it and not the shell
+        recorder.exit(); // The signal also kills sleep, but the shell survives to run its trap.
     assertThat(exit.value()).isEqualTo(7);
 
     String mark = Keeping.newMark();
@@ -323,9 +326,12 @@ abstract class KeeperContract {
     Keeping.awaitAtLeast(mark, 2);
     body.freeze();
     Keeping.get(recorder.frozen);
-    assertThat(states(mark)).as("it is told once it is so").isEqualTo("TT");
+    assertThat(states(mark))
+        .as("the freeze is reported only after all processes have stopped")
+        .isEqualTo("TT");
     body.thaw();
-    Keeping.await("all awake", () -> states(mark).chars().noneMatch(state -> state == 'T'));
+    Keeping.await(
+        "all processes resume", () -> states(mark).chars().noneMatch(state -> state == 'T'));
     body.freeze();
     Keeping.await("all stopped again", () -> states(mark).equals("TT"));
     body.kill();
@@ -384,17 +390,19 @@ abstract class KeeperContract {
 
   @Test
   void neverRevivesALeaseThatHasLapsed() {
-    // What lapsed while the frames waited is over, although a longer lease follows at once.
+    // A lease that expired while frames were queued stays expired, even if a renewal follows
+    // immediately.
     for (int i = 0; i < 20; i++) {
       Recorder recorder = new Recorder();
       long soon = BootClock.system().millis() + 20;
       KeeperWorkload body =
           keeper.spawn(Keeping.shell("sleep 300").leaseBootMillis(soon).build(), recorder);
-      Keeping.await("the lease is over", () -> BootClock.system().millis() > soon);
+      Keeping.await("the lease has expired", () -> BootClock.system().millis() > soon);
       body.leaseUntil(soon + 300_000);
-      // Lost: a busy machine let nobody but the kernel end it, with its warden.
+      // On a busy machine the kernel may kill the workload along with its warden, which is reported
+      // as lost.
       Keeping.await(
-          "it ends",
+          "the workload terminates",
           () -> recorder.exited.isDone() || recorder.refused.isDone() || recorder.lost.isDone());
     }
   }
@@ -432,8 +440,8 @@ abstract class KeeperContract {
     Recorder recorder = new Recorder();
     String script = "echo runs; (while :; do :; done) & sleep 300";
     KeeperWorkload body = keeper.spawn(Keeping.shell(script).build(), recorder);
-    // While it becomes its program it has no memory to speak of.
-    Keeping.await("its word", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
+    // Wait for exec to finish, because the process uses almost no memory until then.
+    Keeping.await("the first output", () -> recorder.text(WorkloadStream.STDOUT).equals("runs\n"));
     Keeping.await(
         "some CPU time",
         () -> {
@@ -464,10 +472,10 @@ abstract class KeeperContract {
     }
   }
 
-  /** Sends as there is room. */
+  /** Writes the bytes as space becomes available in the input window. */
   private static void send(KeeperWorkload body, WorkloadStream stream, byte[] bytes) {
     for (int from = 0; from < bytes.length; ) {
-      Keeping.await("room", () -> body.room(stream) > 0);
+      Keeping.await("space in the input window", () -> body.room(stream) > 0);
       int size = Math.min(body.room(stream), bytes.length - from);
       body.write(stream, Arrays.copyOfRange(bytes, from, from + size));
       from += size;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A keeper that one program leaves to the next: here both are this one. */
+/** Tests handing a keeper over from one daemon to the next. The test JVM plays both daemons. */
 class KeeperHandOverTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private final KeeperSettings settings = Keeping.settings(Duration.ofMinutes(1));
@@ -43,10 +43,11 @@ class KeeperHandOverTest {
     Recorder before = new Recorder();
     KeeperWorkload body =
         run("echo a; until [ -e " + go + " ]; do sleep 0.01; done; echo b; exit 3", before);
-    Keeping.await("its first line", () -> before.text(WorkloadStream.STDOUT).equals("a\n"));
+    Keeping.await(
+        "the first line of output", () -> before.text(WorkloadStream.STDOUT).equals("a\n"));
     KeeperHandoverState handed = first.handOver(PATIENCE);
     Files.createFile(go);
-    Keeping.await("the body has ended", () -> Keeping.alive(mark).isEmpty());
+    Keeping.await("the workload has exited", () -> Keeping.alive(mark).isEmpty());
     assertThat(before.exited).isNotDone();
     NativeKeeper next = adopt(handed);
     Recorder after = new Recorder();

@@ -17,15 +17,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/** What the tests of keepers share: settings, a listener that records, and looking at /proc. */
+/** Shared helpers for keeper tests: settings, a recording listener and /proc queries. */
 final class Keeping {
-  /** Every body of a test carries this variable with a value of its own. */
+  /**
+   * The environment variable that identifies the processes of a test workload by a unique value.
+   */
   static final String MARK = "MOSEY_TEST_MARK";
 
   private static final long PATIENCE_SECONDS = 30;
   private static final int LOOKS = 3;
 
-  /** Who asks without a rest takes the processor from what is awaited. */
+  /** Polling without a pause would take CPU time from the awaited process. */
   private static final long PAUSE_NANOS = 3_000_000;
 
   private Keeping() {}
@@ -59,30 +61,33 @@ final class Keeping {
     return Map.of("PATH", "/usr/local/bin:/usr/bin:/bin", MARK, mark);
   }
 
-  /** The living processes whose environment carries the mark. */
+  /** Returns the pids of the live processes that have the marker in their environment. */
   static Set<Long> alive(String mark) {
     return ProcessTable.read().marked(MARK, mark);
   }
 
   static void awaitNobody(String mark) {
-    // One look may miss what forks while it is taken.
+    // A single scan can miss a process that forks during the scan.
     await(
-        "nobody carries " + mark,
+        "no process has marker " + mark,
         () -> IntStream.range(0, LOOKS).allMatch(_ -> alive(mark).isEmpty()));
   }
 
   static void awaitAtLeast(String mark, int count) {
-    await(count + " processes carry " + mark, () -> alive(mark).size() >= count);
+    await(count + " processes have marker " + mark, () -> alive(mark).size() >= count);
   }
 
-  /** Starts two processes with the mark; false when the keeper has ended before they were seen. */
+  /**
+   * Starts two processes with the marker. Returns false if the keeper exited before both were seen.
+   */
   static boolean runsInTime(Keeper keeper, String mark, Recorder recorder) {
     try {
       keeper.spawn(shell("setsid sleep 300 & sleep 300", mark).build(), recorder);
     } catch (KeeperException ended) {
       return false;
     }
-    await("it runs or is lost", () -> alive(mark).size() >= 2 || recorder.lost.isDone());
+    await(
+        "the workload is running or lost", () -> alive(mark).size() >= 2 || recorder.lost.isDone());
     return !recorder.lost.isDone();
   }
 
@@ -90,7 +95,7 @@ final class Keeping {
     long started = System.nanoTime();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - started > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-        throw new AssertionError("not within " + PATIENCE_SECONDS + " s: " + what);
+        throw new AssertionError("timed out after " + PATIENCE_SECONDS + " s: " + what);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
     }
@@ -100,11 +105,11 @@ final class Keeping {
     try {
       return future.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {
-      throw new AssertionError("not told within " + PATIENCE_SECONDS + " s", e);
+      throw new AssertionError("no result within " + PATIENCE_SECONDS + " s", e);
     }
   }
 
-  /** Processes below this one, by the name that the kernel knows them by. */
+  /** Returns the pids of the direct children of a process. */
   static Collection<Long> children(long parent) {
     return ProcessHandle.of(parent).stream()
         .flatMap(ProcessHandle::children)
@@ -112,7 +117,9 @@ final class Keeping {
         .toList();
   }
 
-  /** Records what a keeper tells, and grants output as it takes it, unless told not to. */
+  /**
+   * Records keeper callbacks and, by default, grants new credit for all output that it receives.
+   */
   static class Recorder implements WorkloadListener {
     final CompletableFuture<Long> started = new CompletableFuture<>();
     final CompletableFuture<WorkloadExit> exited = new CompletableFuture<>();
@@ -167,7 +174,7 @@ final class Keeping {
     @Override
     public void exited(KeeperWorkload body, WorkloadExit exit) {
       if (lost.isDone() || refused.isDone()) {
-        orderBroken.set("exited after its end");
+        orderBroken.set("exited after lost or refused");
       }
       exited.complete(exit);
     }
@@ -223,11 +230,14 @@ final class Keeping {
       return get(exited);
     }
 
-    /** After a lease: a warden that gets no turn in time is killed with it, and it is lost. */
+    /**
+     * Waits until the workload is killed after its lease expires. Also accepts a lost workload,
+     * because a warden that is not scheduled in time is killed too.
+     */
     void awaitKilled() {
-      await("its end", () -> exited.isDone() || lost.isDone());
+      await("the workload terminates", () -> exited.isDone() || lost.isDone());
       if (exited.isDone() && exit().value() != 9) {
-        throw new AssertionError("it was not killed: " + exit());
+        throw new AssertionError("the workload was not killed: " + exit());
       }
     }
   }

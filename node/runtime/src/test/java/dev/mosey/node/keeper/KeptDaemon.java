@@ -4,13 +4,14 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A daemon for tests: runs one body of each kind until it is killed. Arguments: fence, mark,
- * silence limit in ms. It prints {@code ready PID} with the keeper's pid.
+ * A stub daemon that runs one workload of each kind until it is killed. The arguments are the
+ * fence, the marker and the heartbeat timeout in milliseconds. Prints {@code ready PID} with the
+ * keeper's pid.
  */
 final class KeptDaemon {
   private KeptDaemon() {}
 
-  /** Runs until it is killed. */
+  /** Starts the workloads and sends heartbeats until killed. */
   public static void main(String[] arguments) {
     KeeperSettings settings = Keeping.settings(Duration.ofMillis(Long.parseLong(arguments[2])));
     NativeKeeper keeper = Keeping.nativeKeeper(settings, arguments[0]);

@@ -23,9 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Who survives what. The daemon is a JVM of its own with one body of each {@link WorkloadKind};
- * survivors are found by a mark in their environment. Where the daemon is to live on it is stopped
- * first, so that nothing but keeper and wardens can do the killing.
+ * Tests which processes survive when the daemon, keeper or wardens are killed or stopped. The
+ * daemon is a separate JVM with one workload of each {@link WorkloadKind}. Survivors are found by a
+ * marker in their environment. Tests that leave the daemon alive stop it first, so that only the
+ * keeper and wardens can kill workloads.
  */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class KillMatrixTest {
@@ -84,7 +85,7 @@ class KillMatrixTest {
 
   private static void stop(long pid) {
     SystemCalls.kill(pid, SystemCalls.SIGSTOP);
-    KeeperContract.awaitState("it is stopped", pid, 'T');
+    KeeperContract.awaitState("the process is stopped", pid, 'T');
   }
 
   private static void kill(long pid) {
@@ -101,7 +102,7 @@ class KillMatrixTest {
   void nothingSurvivesAKilledDaemon() throws IOException {
     kill(startDaemon(NEVER_SILENT_MS).pid());
     awaitNoSurvivors();
-    Keeping.await("the keeper ends too", () -> ProcessHandle.of(keeperPid).isEmpty());
+    Keeping.await("the keeper exits too", () -> ProcessHandle.of(keeperPid).isEmpty());
   }
 
   @Test
@@ -122,7 +123,7 @@ class KillMatrixTest {
     }
   }
 
-  /** As a virtual machine that was paused, or a frozen container. */
+  /** Simulates a paused virtual machine or a frozen container. */
   @Test
   void whoStoodStillTogetherGoesOnTogether() throws IOException {
     Process daemon = startDaemon(1500);
@@ -130,10 +131,10 @@ class KillMatrixTest {
     all.add(keeperPid);
     all.add(daemon.pid());
     all.forEach(KillMatrixTest::stop);
-    // sleeps because only time makes the silence too long
+    // sleeps because the heartbeat timeout must elapse
     LockSupport.parkNanos(Duration.ofMillis(2500).toNanos());
     all.reversed().forEach(pid -> SystemCalls.kill(pid, SystemCalls.SIGCONT));
-    // Both have judged each other by now.
+    // Give the daemon and the keeper time to check each other's heartbeats.
     LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
     assertThat(ProcessHandle.of(keeperPid)).isPresent();
     for (WorkloadKind kind : WorkloadKind.values()) {
@@ -171,9 +172,9 @@ class KillMatrixTest {
     ArrayList<Long> all = new ArrayList<>(wardens());
     all.add(keeperPid);
     all.add(daemon.pid());
-    all.forEach(KillMatrixTest::stop); // so that none of them sees another die
+    all.forEach(KillMatrixTest::stop); // stop all first, so that none can react to another's death
     all.forEach(KillMatrixTest::kill);
-    Keeping.awaitNobody(WorkloadKind.PLAIN.mark(mark)); // the kernel's death signal
+    Keeping.awaitNobody(WorkloadKind.PLAIN.mark(mark)); // killed by the parent-death signal
     assertThat(Keeping.alive(WorkloadKind.SETSID_CHILD.mark(mark))).isNotEmpty();
     OrphanSweep.Result swept = OrphanSweep.sweep(fence);
     awaitNoSurvivors();
@@ -243,7 +244,7 @@ class KillMatrixTest {
             .isEqualTo("the task's supervisor process died");
         assertThat(Keeping.alive(kind.mark(mark))).isEmpty();
       }
-      // The keeper goes on with new wardens.
+      // The keeper continues with new wardens.
       Recorder next = new Recorder();
       keeper.spawn(Keeping.shell("exit 6").build(), next);
       assertThat(next.exit().value()).isEqualTo(6);

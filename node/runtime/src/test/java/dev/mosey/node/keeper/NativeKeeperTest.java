@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The native keeper: the contract, and what only it can do. */
+/** Runs the keeper contract against the native keeper and tests its additional features. */
 class NativeKeeperTest extends KeeperContract {
   private static final String CTRL_D = "\4";
   private static final String CTRL_Z = "\32";
@@ -54,8 +54,9 @@ class NativeKeeperTest extends KeeperContract {
     KeeperWorkload body = keeper.spawn(Keeping.shell(script).nice(7).build(), recorder);
     long pid = Keeping.get(recorder.started);
     Keeping.await(
-        "its output", () -> recorder.text(WorkloadStream.STDOUT).contains("MOSEY_FENCE="));
-    // 3 is the directory that ls itself reads.
+        "the environment is printed",
+        () -> recorder.text(WorkloadStream.STDOUT).contains("MOSEY_FENCE="));
+    // Descriptor 3 is the directory that ls itself reads.
     assertThat(recorder.text(WorkloadStream.STDOUT))
         .startsWith("0\n1\n2\n3\n")
         .doesNotContain("\n4\n");
@@ -82,14 +83,15 @@ class NativeKeeperTest extends KeeperContract {
     assertThat(tidy.exit().value()).isEqualTo(0);
     assertThat(tidy.exit().hasHeard(SIGTERM)).isTrue();
 
-    // It has ended, which is told when its last output is: so the wish comes in between.
+    // An exit is reported only after the last output, so the signal arrives between the exit and
+    // its report.
     Recorder sooner = new Recorder();
     sooner.granting.set(false);
     KeeperWorkload before =
         keeper.spawn(
             Keeping.shell("head -c 3000 /dev/zero").outputCreditBytes(1000).build(), sooner);
     long pid = Keeping.get(sooner.started);
-    Keeping.await("its end", () -> !Files.exists(Path.of("/proc/" + pid)));
+    Keeping.await("the process exits", () -> !Files.exists(Path.of("/proc/" + pid)));
     before.signal(SIGTERM, KeeperWorkload.Scope.GROUP);
     before.grantOutput(10_000);
     assertThat(sooner.exit().hasHeard(SIGTERM)).isFalse();
@@ -100,7 +102,7 @@ class NativeKeeperTest extends KeeperContract {
     assertThat(endedWith("sleep 300 & (sleep 300; sleep 300) & exit 3")).isEqualTo(2);
     assertThat(endedWith("while :; do :; done & exit 0")).isEqualTo(1);
     assertThat(endedWith("sleep 0.01 & wait")).isEqualTo(0);
-    // What only follows it: the reader at the other end of its pipe.
+    // A pipe reader that exits on EOF right after the main process is not counted.
     assertThat(endedWith("mkfifo $0.$$; cat $0.$$ & exec 9>$0.$$; rm $0.$$")).isEqualTo(0);
   }
 
@@ -116,13 +118,12 @@ class NativeKeeperTest extends KeeperContract {
 
   private static void awaitOutput(Recorder recorder, String text) {
     Keeping.await(
-        "'" + text + "' on its terminal",
-        () -> recorder.text(WorkloadStream.STDOUT).contains(text));
+        "'" + text + "' in the output", () -> recorder.text(WorkloadStream.STDOUT).contains(text));
   }
 
   @Test
   void ctrlZStopsABodyOnATerminalItIsToldAndItGoesOn() {
-    // Three times, since a warden keeps its session for the next body.
+    // Run three times, because a warden reuses its session for the next workload.
     for (int i = 0; i < 3; i++) {
       Recorder recorder = new Recorder();
       String script = "echo ready; while read word; do echo got $word; done; tty";
@@ -130,8 +131,8 @@ class NativeKeeperTest extends KeeperContract {
           keeper.spawn(Keeping.shell(script).terminal(24, 80, false).build(), recorder);
       awaitOutput(recorder, "ready");
       type(body, CTRL_Z);
-      Keeping.await("it is told", () -> recorder.stops.get() == 1);
-      awaitState("it stands still", Keeping.get(recorder.started), 'T');
+      Keeping.await("the stop is reported", () -> recorder.stops.get() == 1);
+      awaitState("the process is stopped", Keeping.get(recorder.started), 'T');
       body.signal(SIGCONT, KeeperWorkload.Scope.GROUP);
       type(body, "one\n");
       awaitOutput(recorder, "got one");
@@ -141,7 +142,7 @@ class NativeKeeperTest extends KeeperContract {
       type(body, "two\n" + CTRL_D);
       assertThat(recorder.exit().value()).isZero();
       assertThat(recorder.text(WorkloadStream.STDOUT)).contains("got two").contains("/dev/pts/");
-      assertThat(recorder.stops).as("a freeze is nobody's Ctrl-Z").hasValue(1);
+      assertThat(recorder.stops).as("a freeze is not reported as a terminal stop").hasValue(1);
     }
   }
 
@@ -167,12 +168,12 @@ class NativeKeeperTest extends KeeperContract {
     type(shell, "kill -9 %1; fg\n");
     type(shell, "exit 5\n");
     assertThat(recorder.exit().value()).isEqualTo(5);
-    assertThat(recorder.stops).as("only its job stopped").hasValue(0);
+    assertThat(recorder.stops).as("only the shell's foreground job stopped").hasValue(0);
   }
 
   @Test
   void aBodyJoinsTheControlGroupThatItsEnvironmentNamesBeforeItRuns() throws IOException {
-    // A file in the place of the kernel's: 0 is whoever writes it.
+    // A regular file stands in for cgroup.procs, where 0 means the writing process.
     Path joined = Files.writeString(directory.resolve("cgroup.procs"), "");
     HashMap<String, String> variables = new HashMap<>(Keeping.environment(Keeping.newMark()));
     variables.put(WorkloadSpec.CGROUP, directory.toString());
@@ -238,7 +239,7 @@ class NativeKeeperTest extends KeeperContract {
   void killsABodyWhoseWardenWasStopped() {
     String mark = Keeping.newMark();
     Recorder recorder = new Recorder();
-    // The body stops its own warden, and starts something that would outlive it.
+    // The workload stops its own warden and starts a detached child.
     String script = "setsid sleep 300 & kill -STOP $PPID; sleep 300";
     KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
     Keeping.awaitAtLeast(mark, 3);
@@ -258,7 +259,7 @@ class NativeKeeperTest extends KeeperContract {
     awaitState("the keeper is stopped", keeperPid(), 'T');
     assertThat(recorder.lapsed).isNotDone();
     body.leaseUntil(soon + 300_000);
-    Keeping.await("the lease is over", () -> BootClock.system().millis() > soon);
+    Keeping.await("the lease has expired", () -> BootClock.system().millis() > soon);
     SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
     Keeping.get(recorder.lapsed);
     recorder.awaitKilled();
@@ -272,14 +273,14 @@ class NativeKeeperTest extends KeeperContract {
     KeeperWorkload body = keeper.spawn(Keeping.shell(script, mark).build(), recorder);
     Keeping.awaitAtLeast(mark, 3);
     body.leaseUntil(BootClock.system().millis() + 1500);
-    assertThat(run("true").exit().value()).as("the lease was read before").isZero();
+    assertThat(run("true").exit().value()).as("the keeper has read the lease").isZero();
     SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
     awaitState("the keeper is stopped", keeperPid(), 'T');
     Keeping.awaitNobody(mark);
     SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
     Keeping.get(recorder.lapsed);
     recorder.awaitKilled();
-    assertThat(run("true").exit().value()).as("the next").isZero();
+    assertThat(run("true").exit().value()).as("the next task").isZero();
   }
 
   @Test
@@ -292,9 +293,9 @@ class NativeKeeperTest extends KeeperContract {
     body.leaseUntil(soon + 1500);
     Keeping.get(recorder.started);
     Recorder answered = run("true");
-    assertThat(answered.exit().value()).as("the renewal was read before").isZero();
+    assertThat(answered.exit().value()).as("the keeper has read the renewal").isZero();
     SystemCalls.kill(keeperPid(), SystemCalls.SIGSTOP);
-    Keeping.await("the first lease is over", () -> BootClock.system().millis() > soon + 300);
+    Keeping.await("the original lease has expired", () -> BootClock.system().millis() > soon + 300);
     assertThat(Keeping.alive(mark)).isNotEmpty();
     Keeping.awaitNobody(mark);
     assertThat(BootClock.system().millis()).isGreaterThanOrEqualTo(soon + 1500);
@@ -317,7 +318,7 @@ class NativeKeeperTest extends KeeperContract {
     Keeping.awaitNobody(mark);
     SystemCalls.kill(keeperPid(), SystemCalls.SIGCONT);
     Keeping.get(recorder.lost);
-    assertThat(run("true").exit().value()).as("the next").isZero();
+    assertThat(run("true").exit().value()).as("the next task").isZero();
   }
 
   /** The keeper sees the closed socket first, and then has a frame for the dead warden. */
@@ -378,13 +379,16 @@ class NativeKeeperTest extends KeeperContract {
       assertThat(recorder.exit().value()).isEqualTo(5);
     }
     // Four idle wardens are kept.
-    Keeping.await("wardens retire", () -> Keeping.children(keeperPid()).size() <= 4);
-    Keeping.await("their sockets are closed", () -> descriptors() <= open + 4);
+    Keeping.await("surplus wardens exit", () -> Keeping.children(keeperPid()).size() <= 4);
+    Keeping.await("the warden sockets are closed", () -> descriptors() <= open + 4);
     assertThat(Keeping.children(keeperPid()))
         .allSatisfy(warden -> assertThat(descriptors(warden)).isEqualTo(wardenOpen));
   }
 
-  /** Of the keeper; a warden's are counted apart, as there are now more of them and now fewer. */
+  /**
+   * Counts the keeper's open descriptors. Wardens are counted separately, because their number
+   * varies.
+   */
   private long descriptors() {
     return descriptors(keeperPid());
   }
@@ -405,7 +409,10 @@ class NativeKeeperTest extends KeeperContract {
     }
   }
 
-  /** False when the keeper has missed its daemon before it could be stopped. */
+  /**
+   * Stops a keeper and asserts that it is killed. Returns false if the keeper's own heartbeat
+   * timeout fired first.
+   */
   private static boolean isStoppedInTimeAndKilled(Duration silence) {
     CompletableFuture<String> end = new CompletableFuture<>();
     KeeperSettings settings = Keeping.settings(silence);
@@ -419,7 +426,7 @@ class NativeKeeperTest extends KeeperContract {
     }
     SystemCalls.kill(stopped.pid(), SystemCalls.SIGSTOP);
     Keeping.await(
-        "its end is reported",
+        "the keeper's exit is reported",
         () -> {
           stopped.heartbeat();
           return end.isDone();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bodies of a keeper that runs as root, which are somebody else. */
+/** Tests a keeper that runs as root and starts workloads as another user. */
 class OtherUserTest {
   private static final Account ANN =
       new Account("ann", 61_234, 61_235, List.of(61_235, 61_236), Path.of("/tmp"), "/bin/sh");
@@ -28,7 +28,7 @@ class OtherUserTest {
   @BeforeEach
   void begin() {
     boolean isRoot = "root".equals(System.getProperty("user.name"));
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "needs root, to become others");
+    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to switch users");
     keeper = Keeping.nativeKeeper(Keeping.settings(Duration.ofMinutes(2)), Keeping.newMark());
   }
 
@@ -111,19 +111,22 @@ class OtherUserTest {
     assertThat(out).isEmptyFile();
   }
 
-  /** The kernel forgets whom it is to end when that one becomes somebody else. */
+  /** The kernel clears the parent-death signal when a process changes its user. */
   @Test
   void itEndsWithItsWarden() {
     String mark = Keeping.newMark();
     Recorder recorder = run(Keeping.shell("echo $PPID; exec sleep 300", mark));
-    Keeping.await("its warden", () -> recorder.text(WorkloadStream.STDOUT).endsWith("\n"));
+    Keeping.await(
+        "the warden's pid is printed", () -> recorder.text(WorkloadStream.STDOUT).endsWith("\n"));
     long warden = Long.parseLong(recorder.text(WorkloadStream.STDOUT).strip());
     SystemCalls.kill(warden, SystemCalls.SIGKILL);
     Keeping.get(recorder.lost);
     assertThat(Keeping.alive(mark)).isEmpty();
   }
 
-  /** Seen by a module that runs a command at both ends: pam_exec. */
+  /**
+   * Observes the session through pam_exec, which runs a command when the session opens and closes.
+   */
   @Test
   void aMachinesSessionIsOpenedBeforeItAndClosedAfterAllThatItHasStarted() throws IOException {
     Path modules = Files.createDirectory(directory.resolve("pam"));
@@ -177,7 +180,7 @@ class OtherUserTest {
     return file;
   }
 
-  /** It may make its warden the one who hears what is typed. */
+  /** A workload can make its warden the terminal's foreground process group. */
   @Test
   void whatIsTypedDoesNotEndItsWarden() {
     String script =
@@ -194,7 +197,9 @@ class OtherUserTest {
                 .terminal(24, 80, false)
                 .build(),
             recorder);
-    Keeping.await("its word", () -> recorder.text(WorkloadStream.STDOUT).contains("now"));
+    Keeping.await(
+        "the warden is in the foreground",
+        () -> recorder.text(WorkloadStream.STDOUT).contains("now"));
     body.write(WorkloadStream.STDIN, new byte[] {3, 28, 26}); // Ctrl-C, Ctrl-\, Ctrl-Z
     assertThat(recorder.exit().value()).isZero();
     assertThat(recorder.text(WorkloadStream.STDOUT)).contains("end");

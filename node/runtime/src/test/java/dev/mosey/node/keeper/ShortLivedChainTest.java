@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A chain without pause, where every process forks the next one and ends: it lives for less than a
- * look through /proc takes. How far it got is told by a file that every link grows by one byte. It
- * ends by itself after some seconds, whatever happens.
+ * Tests killing a fork chain, in which each process forks the next and exits faster than /proc can
+ * be scanned. Each link appends one byte to a trace file. The chain is bounded, so it stops after a
+ * few seconds even if a test fails.
  */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class ShortLivedChainTest {
@@ -45,13 +45,13 @@ class ShortLivedChainTest {
     }
   }
 
-  /** Another chain, from its start to its end, is the time in which this one would have grown. */
+  /** Asserts that the chain does not grow while a second chain runs to completion. */
   private void assertItHasStopped(Path trace) throws IOException {
     long then = links(trace);
-    assertThat(then).as("it was stopped, and did not end by itself").isLessThan(LINKS);
+    assertThat(then).as("the chain was killed before it completed").isLessThan(LINKS);
     Path clock = directory.resolve("clock");
     start(chain(clock, 60));
-    Keeping.await("the other chain ends", () -> links(clock) == 60);
+    Keeping.await("the reference chain completes", () -> links(clock) == 60);
     assertThat(links(trace)).isEqualTo(then);
   }
 
@@ -104,7 +104,7 @@ class ShortLivedChainTest {
   }
 
   private static WorkloadSpec spec(Path trace) {
-    // The body itself stays, else the warden would end the chain with it at once.
+    // Keep the main process alive, or the warden would kill the chain immediately.
     return WorkloadSpec.of("sh", "-c", "sh -c \"$NEXT\"; exec sleep 30")
         .environment(chain(trace, LINKS))
         .build();
@@ -114,7 +114,7 @@ class ShortLivedChainTest {
     try {
       return Files.readString(Path.of("/proc/" + pid + "/comm")).strip().equals("mosd-warden");
     } catch (IOException e) {
-      return false; // it has ended
+      return false; // the process has exited
     }
   }
 }

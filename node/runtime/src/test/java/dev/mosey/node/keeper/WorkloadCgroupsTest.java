@@ -14,7 +14,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With directories in the place of the kernel's: these keep the files that the kernel drops. */
+/**
+ * Uses ordinary directories in place of cgroupfs. Unlike cgroups, they cannot be removed while they
+ * contain files.
+ */
 class WorkloadCgroupsTest {
   private static final Resources FOUR_GB = Resources.of(2, 4096);
 
@@ -42,7 +45,7 @@ class WorkloadCgroupsTest {
     return Files.readString(top.resolve(file));
   }
 
-  /** As the kernel removes a group with its files. */
+  /** Deletes the group's files, so that the directory can be removed like an unused cgroup. */
   private static void empty(Path group) throws IOException {
     try (Stream<Path> files = Files.list(group)) {
       files.forEach(
@@ -89,7 +92,7 @@ class WorkloadCgroupsTest {
     assertThat(unused).doesNotExist();
     assertThat(after.find("alpha.17-1")).isEqualTo(used);
     after.remove(used);
-    assertThat(used).as("something of it still runs").exists();
+    assertThat(used).as("the cgroup is still in use").exists();
     empty(used);
     after.make("alpha.19-1", FOUR_GB);
     assertThat(used).doesNotExist();

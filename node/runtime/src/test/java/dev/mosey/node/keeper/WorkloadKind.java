@@ -1,8 +1,8 @@
 package dev.mosey.node.keeper;
 
 /**
- * Bodies that are ever harder to end. Each ends by itself after some minutes at most: a keeper that
- * is broken must not leave a machine with something that forks for ever.
+ * Test workloads, from the easiest to kill to the hardest. Each exits within a few minutes, so that
+ * a broken keeper cannot leave processes forking forever.
  */
 enum WorkloadKind {
   PLAIN("exec sleep 300", 1),
@@ -12,7 +12,7 @@ enum WorkloadKind {
       "I=0 T=300; while [ $I -lt 5000 ]; do I=$((I+1)); [ $I -le 6 ] || T=0.5;"
           + " sleep $T & setsid sleep $T & sleep 0.02; done",
       12),
-  /** Every process of the chain lives for a moment only, and never below its parent. */
+  /** A chain of short-lived processes, each detached from its parent. */
   RUNNING_AWAY(
       "export I=0 NEXT='sleep 0.01; I=$((I+1)); [ $I -lt 6000 ] && setsid sh -c \"$NEXT\" & exit';"
           + " sh -c \"$NEXT\"; sleep 300",
@@ -34,7 +34,7 @@ enum WorkloadKind {
     return testMark + "." + name();
   }
 
-  /** Waits until it has started all that makes it hard. */
+  /** Waits until the workload has started the expected number of processes. */
   void awaitInFull(String testMark) {
     Keeping.awaitAtLeast(mark(testMark), processes);
   }

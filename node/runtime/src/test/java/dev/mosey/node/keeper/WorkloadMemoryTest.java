@@ -17,12 +17,12 @@ class WorkloadMemoryTest {
       Recorder recorder = new Recorder();
       WorkloadSpec.Builder perl = WorkloadSpec.of("/usr/bin/perl", "-e", program);
       keeper.spawn(perl.environment(Keeping.environment(Keeping.newMark())).build(), recorder);
-      Keeping.await("four say that they are there", () -> recorder.received.get() == 4);
+      Keeping.await("all four processes have started", () -> recorder.received.get() == 4);
       keeper.requestUsage();
       long sum = Keeping.get(recorder.usage).rssBytes();
       assertThat(sum).isGreaterThan(4 * 60 * MIB);
       assertThat(WorkloadMemory.of(Keeping.get(recorder.started))).isBetween(60 * MIB, sum / 2);
-      assertThat(WorkloadMemory.of(0)).as("it has gone").isZero();
+      assertThat(WorkloadMemory.of(0)).as("a process that does not exist").isZero();
     }
   }
 }

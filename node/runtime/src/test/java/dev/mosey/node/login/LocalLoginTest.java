@@ -89,7 +89,8 @@ class LocalLoginTest {
       assertThat(login).isNotNull();
       List<SocketChannel> held = new ArrayList<>();
       try (Selector sentAway = Selector.open()) {
-        // Connections are counted in any order: all are, once the one too many is sent away.
+        // Connections are counted in any order. Once the excess one is rejected, all have been
+        // counted.
         for (int i = 0; i < 17; i++) {
           held.add(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
           held.getLast().configureBlocking(false).register(sentAway, SelectionKey.OP_READ);

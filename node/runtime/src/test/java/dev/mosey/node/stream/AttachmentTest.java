@@ -20,7 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The streams of an attached program between it and clients that come, go and come again. */
+/** Tests the streams between an attached program and clients that disconnect and reconnect. */
 class AttachmentTest {
   private static final ProcessId ID = ProcessId.parse("alpha.17");
 
@@ -34,7 +34,7 @@ class AttachmentTest {
         .open(ID, new Program());
   }
 
-  /** Its client is there from the beginning, and is hardly waited for once it has gone. */
+  /** Creates an attachment with a connected client and a very short reconnect timeout. */
   private Attachment withClient(long graceMillis) {
     Attachment.Times times = new Attachment.Times(20, graceMillis, 60_000, 60_000);
     Attachment attachment = new Attachment(new Program(), times, () -> {});
@@ -242,7 +242,7 @@ class AttachmentTest {
     assertThat(sent.toString(UTF_8)).contains("words", "\"code\":5").doesNotContain("last");
   }
 
-  /** What may throw what no test can cause. */
+  /** An action that declares an IOException which the tests do not expect. */
   private interface Task {
     void run() throws IOException;
   }
@@ -296,7 +296,7 @@ class AttachmentTest {
     attachment.ended(Exit.signal(9));
   }
 
-  /** It would never be over: its end is told after all that it wrote. */
+  /** The exit is reported after all output, so unread output would otherwise delay it forever. */
   @Test
   void whatNobodyWillReadHoldsUpNoEnd() throws Exception {
     Attachment attachment = withClient(60_000);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Blobs travel whole or not at all, over connections that break, and only with the right key. */
+/** Tests that blob transfers are atomic, survive broken connections and require the cluster key. */
 class BlobFetcherTest {
   private static final Attachments NOBODY = new Attachments(StreamSettings.defaults().attached());
 
@@ -129,7 +129,9 @@ class BlobFetcherTest {
       assertThat(get(each)).isEqualTo(blob);
     }
     assertThat(ours.puts()).isEqualTo(1);
-    assertThat(get(fetcher.fetch(BETA, blob))).as("it is here already").isEqualTo(blob);
+    assertThat(get(fetcher.fetch(BETA, blob)))
+        .as("the blob is already stored locally")
+        .isEqualTo(blob);
   }
 
   @Test
@@ -207,7 +209,7 @@ class BlobFetcherTest {
     byte[] newer = older.clone();
     newer[500_000]++;
     fetchOver(older, newer, false);
-    assertThat(ours.puts()).as("made of the older one").isEqualTo(1);
+    assertThat(ours.puts()).as("built from the base copy").isEqualTo(1);
     fetchOver(newer, Arrays.copyOf(older, 300_001), false);
     fetchOver(new byte[70_000], bytes(200_000, 8), false);
   }
@@ -231,7 +233,7 @@ class BlobFetcherTest {
     byte[] newer = older.clone();
     newer[500_000]++;
     fetchOver(older, newer, true);
-    assertThat(ours.puts()).as("once in vain").isEqualTo(2);
+    assertThat(ours.puts()).as("one failed delta and one full fetch").isEqualTo(2);
   }
 
   @Test
@@ -245,7 +247,9 @@ class BlobFetcherTest {
     assertThat(ours.has(blob.sha256())).isFalse();
   }
 
-  /** The thief trusts whoever answers, and offers to resume the session that it had. */
+  /**
+   * The client with the stolen key trusts any server and tries to resume its earlier TLS session.
+   */
   @Test
   void whoHasTheOldKeyIsServedUntilItIsChangedAndNeverAfterwards() throws Exception {
     KeyDirectory stolen = new KeyDirectory(keys.resolve("stolen"));
@@ -287,7 +291,10 @@ class BlobFetcherTest {
     }
   }
 
-  /** Passes bytes on and cuts every connection after so many from the server. */
+  /**
+   * A TCP proxy that closes each connection after forwarding a given number of bytes from the
+   * server.
+   */
   private static final class CuttingProxy implements AutoCloseable {
     final AtomicInteger connections = new AtomicInteger();
     private final ServerSocket listening;
@@ -312,7 +319,7 @@ class BlobFetcherTest {
                     try {
                       client.getInputStream().transferTo(server.getOutputStream());
                     } catch (IOException cut) {
-                      // The other direction has ended it.
+                      // The connection was closed while forwarding in the other direction.
                     }
                   });
           byte[] buffer = new byte[16_384];
@@ -328,7 +335,7 @@ class BlobFetcherTest {
           server.shutdownInput();
           up.join();
         } catch (IOException closed) {
-          // One connection more or less; the test sees what came of it.
+          // A failed connection is harmless here, because the test checks the final result.
         }
       }
     }

@@ -38,7 +38,9 @@ class BlockDeltaTest {
     }
   }
 
-  /** However much was changed, was known, or is longer now. */
+  /**
+   * Covers any number of changes, any length of the copied prefix, and files that grow or shrink.
+   */
   @Property(seed = "1", tries = 200)
   void makeTheNewerOfWhateverIsKnownOfTheOlder(
       @ForAll @IntRange(max = 5 * BLOCK) int before,
@@ -71,7 +73,7 @@ class BlockDeltaTest {
     }
   }
 
-  /** What stands for all is rounded up to as many pages as it stands for. */
+  /** The bytes found in sampled blocks are scaled by the sampling interval. */
   @Property(seed = "1", tries = 1)
   void areCountedInPagesOfBlocksOfWhichAFewStandForMany() throws IOException {
     byte[] bytes = new byte[10 * BLOCK + 7];

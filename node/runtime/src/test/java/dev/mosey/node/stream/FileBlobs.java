@@ -20,12 +20,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** Blobs as plain files: what the tests of this side of the store need of it. */
+/** A minimal blob store for tests that keeps each blob in a plain file. */
 public final class FileBlobs implements BlobStore {
   private final Path root;
   private final AtomicLong puts = new AtomicLong();
 
-  /** Whether the disk has no room. */
+  /** Set to true to simulate a full disk. */
   public volatile boolean full;
 
   public FileBlobs(Path root) {
@@ -77,7 +77,7 @@ public final class FileBlobs implements BlobStore {
     }
   }
 
-  /** How often something was put. */
+  /** Returns the number of blob writes so far. */
   public long puts() {
     return puts.get();
   }

@@ -4,16 +4,21 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for what happens in other processes. */
+/** Polls for conditions that depend on other processes. */
 public final class Await {
   private static final long PAUSE_MILLIS = 10;
 
-  /** Who asks too often takes the processor from what is awaited. */
+  /**
+   * The polling interval grows up to this limit, because frequent polling takes CPU time from the
+   * awaited process.
+   */
   private static final long PAUSE_MILLIS_MOST = 200;
 
   private Await() {}
 
-  /** Waits until the condition holds; fails with what was awaited, and what was seen instead. */
+  /**
+   * Waits until the condition holds. On timeout, fails with the description and the observed state.
+   */
   public static void until(
       Duration patience, String what, BooleanSupplier condition, Supplier<String> seen) {
     long until = System.nanoTime() + patience.toNanos();
@@ -21,21 +26,26 @@ public final class Await {
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - until > 0) {
         throw new AssertionError(
-            "not within " + patience.toSeconds() + " s: " + what + "; seen: " + seen.get());
+            "timed out after "
+                + patience.toSeconds()
+                + " s: "
+                + what
+                + "; observed: "
+                + seen.get());
       }
       pause(pause);
       pause = Math.min(PAUSE_MILLIS_MOST, pause + pause / 2);
     }
   }
 
-  /** The same, with nothing to say about what was seen. */
+  /** Waits until the condition holds. On timeout, fails with the description. */
   public static void until(Duration patience, String what, BooleanSupplier condition) {
-    until(patience, what, condition, () -> "not that");
+    until(patience, what, condition, () -> "the condition is false");
   }
 
   private static void pause(long millis) {
     try {
-      // sleeps because another process can only be looked at again
+      // sleeps because the state of another process can only be polled
       Thread.sleep(millis);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

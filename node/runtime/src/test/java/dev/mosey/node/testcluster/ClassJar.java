@@ -7,11 +7,11 @@ import java.io.UncheckedIOException;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 
-/** Packs classes of a test, as a user does with a program. */
+/** Builds a jar from test classes, so that they can be submitted as a Java program. */
 public final class ClassJar {
   private ClassJar() {}
 
-  /** A jar with these classes; nested ones are named as well. */
+  /** Returns a jar with the given classes. Nested classes must be listed explicitly. */
   public static byte[] of(Class<?>... classes) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JarOutputStream jar = new JarOutputStream(bytes)) {

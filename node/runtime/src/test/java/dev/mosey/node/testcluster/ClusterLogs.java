@@ -6,9 +6,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * On a test class with {@link TestCluster}s: when a test fails, prints what the nodes wrote and
- * undoes what it has done to those that the next tests share; ends clusters that are still open
- * after the last one.
+ * A JUnit extension for tests that use a {@link TestCluster}. When a test fails, prints the node
+ * logs and resets the shared clusters for the next test. Closes all remaining clusters after the
+ * last test.
  */
 public final class ClusterLogs
     implements BeforeAllCallback, AfterTestExecutionCallback, AfterAllCallback {
@@ -20,12 +20,12 @@ public final class ClusterLogs
   @Override
   public void afterTestExecution(ExtensionContext context) {
     if (context.getExecutionException().isPresent()) {
-      System.err.println(context.getDisplayName() + " failed; the nodes wrote:");
+      System.err.println(context.getDisplayName() + " failed; node logs:");
       System.err.println(TestCluster.logs());
       try {
         TestCluster.undoAll();
       } catch (RuntimeException | AssertionError left) {
-        System.err.println("the next tests find it as this one has left it: " + left.getMessage());
+        System.err.println("cannot reset the cluster for the next tests: " + left.getMessage());
       }
     }
   }

@@ -6,7 +6,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A cluster that is not found has no logs in a failure, and fails the tests after it too. */
+/**
+ * If the extension misses a cluster, a failing test prints no logs and also breaks the following
+ * tests.
+ */
 @ExtendWith(ClusterLogs.class)
 final class ClusterLogsTest {
   private static TestCluster shared;

@@ -9,19 +9,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The counting body of a {@link Diary} as a Java program: a number with each step. */
+/** The Java version of the counting workload of {@link Diary}. Prints one number per step. */
 public final class CountingProgram implements Program<CountingProgram.State> {
   private boolean started;
 
   /**
-   * Where it is.
+   * The program's arguments and progress.
    *
-   * @param diary the directory of its diary
-   * @param to how far it counts
-   * @param until it does not end before this file is there
-   * @param pauseMillis after each number
-   * @param count how far it is
-   * @param line by which {@link Diary#kept} finds that in a checkpoint
+   * @param diary the directory of the execution log
+   * @param to the last number to print
+   * @param until a file that must exist before the program exits
+   * @param pauseMillis the pause after each number
+   * @param count the last number printed
+   * @param line the text from which {@link Diary#kept} reads the count in a checkpoint
    */
   public record State(
       String diary, int to, String until, long pauseMillis, int count, String line) {}
@@ -45,7 +45,7 @@ public final class CountingProgram implements Program<CountingProgram.State> {
       note("started", state, context);
     }
     if (state.count() == state.to() && !Files.exists(Path.of(state.until()))) {
-      // sleeps because it waits for a file, as the script does
+      // sleeps because the program polls for a file, as the script does
       Thread.sleep(state.pauseMillis());
       return Step.next(state);
     }
@@ -55,7 +55,7 @@ public final class CountingProgram implements Program<CountingProgram.State> {
     }
     int count = state.count() + 1;
     context.println(String.valueOf(count));
-    // sleeps because that is its work: to take its time without taking the processor
+    // sleeps because the program must take time without using CPU
     Thread.sleep(state.pauseMillis());
     String line = count + " " + context.id() + "\n";
     return Step.next(

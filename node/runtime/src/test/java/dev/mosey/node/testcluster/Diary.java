@@ -15,23 +15,26 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What bodies do, written down by themselves, outside of all that Mosey keeps: the witness for "at
- * most one at a time". A counting body writes 1, 2, 3 ... to its output, and here when it starts,
- * commits a checkpoint, saves itself, and ends. While any process of it lives it holds a lock; one
- * that starts while another still has it notes {@code twice}. Only one that is just being killed,
- * for its lease, may still have it for a moment.
+ * A log that test workloads write themselves, independently of Mosey, to verify that a task never
+ * runs twice at once.
+ *
+ * <p>A counting workload prints 1, 2, 3 and so on. It logs an event when it starts, commits a
+ * checkpoint, checkpoints on request and exits. Its processes hold a file lock, and an attempt that
+ * finds the lock taken logs {@code twice}. Only an attempt that is being killed after its lease
+ * expired may still hold the lock briefly.
  */
 public final class Diary {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-  /** Length of the name of a blob in its folder; what is still being written has a longer one. */
+  /** The length of a blob's file name. Incomplete files have longer names. */
   private static final int BLOB_NAME = 62;
 
   /**
-   * Asked to end, it saves at the next safe point: never between a number and its output. A signal
-   * to its group ends what it has just called as well, so what must not fail is repeated. After a
-   * commit it is silent until its checkpoint was taken. Of one that has the lock it looks whether
-   * it has SIGKILL pending, or is on its way out (PF_EXITING, 4, in the flags of its stat).
+   * The counting workload. On SIGTERM, the script checkpoints at the next safe point, never between
+   * counting a number and printing it. A signal to the process group also kills the current child,
+   * so commands that must succeed are retried. After a commit, the script prints nothing until the
+   * checkpoint has been collected. If the lock is taken, the script checks whether the holder has
+   * SIGKILL pending or is exiting (PF_EXITING, 4, in the stat flags).
    */
   private static final String COUNTING =
       """
@@ -83,7 +86,7 @@ public final class Diary {
   private final Path directory;
   private final Path script;
 
-  /** The diary of the bodies of a cluster. */
+  /** Creates an empty log in the cluster's directory. */
   public Diary(TestCluster cluster) {
     try {
       directory = Files.createTempDirectory(cluster.directory(), "diary");
@@ -94,14 +97,15 @@ public final class Diary {
   }
 
   /**
-   * A line of it.
+   * One logged event.
    *
-   * @param what {@code started committed saved ended}, or {@code twice} and the other's state
-   * @param incarnation of the process
-   * @param pid of the body
-   * @param host the node
-   * @param millis wall clock
-   * @param count how far it had counted
+   * @param what {@code started}, {@code committed}, {@code saved}, {@code ended}, or {@code twice}
+   *     followed by the lock holder's state
+   * @param incarnation the attempt number
+   * @param pid the workload's pid
+   * @param host the name of the node
+   * @param millis the wall-clock time
+   * @param count the last number counted
    */
   public record Line(String what, int incarnation, long pid, String host, long millis, int count) {
     private static Line parse(String text) {
@@ -115,7 +119,7 @@ public final class Diary {
           Integer.parseInt(words[5]));
     }
 
-    /** Whether its body still lives; one that nobody has waited for yet does not. */
+    /** True if the process that logged this event is alive. A zombie counts as dead. */
     public boolean isAlive() {
       try {
         String stat = Files.readString(Path.of("/proc", String.valueOf(pid), "stat"));
@@ -127,14 +131,14 @@ public final class Diary {
   }
 
   /**
-   * A checkpoint that a home keeps.
+   * A checkpoint stored on a home.
    *
-   * @param file where it has it
-   * @param count how far the body had counted
+   * @param file the blob file
+   * @param count the last number counted before the checkpoint
    */
   public record Kept(Path file, int count) {}
 
-  /** The checkpoints of a process that are kept at its home, the one that is furthest last. */
+  /** Returns the task's checkpoints on its home, ordered by increasing count. */
   public static List<Kept> kept(TestNode home, String id) {
     Pattern count = Pattern.compile("(\\d+) " + Pattern.quote(id) + "\n");
     return in(home.directory().resolve("data/blobs").toFile())
@@ -165,22 +169,25 @@ public final class Diary {
     }
   }
 
-  /** A body that counts, with a pause in seconds after each number. */
+  /** Returns a job that counts up to the limit and pauses after each number. */
   public SubmittedWork counting(int to, double pause) {
     return counting(to, pause, 0, "");
   }
 
-  /** The same; it commits a checkpoint after so many numbers each. */
+  /** Returns a counting job that commits a checkpoint after each {@code every} numbers. */
   public SubmittedWork committing(int to, double pause, int every) {
     return counting(to, pause, every, "").move("checkpoint");
   }
 
-  /** The same; it does not end before {@link #release} of this word. */
+  /**
+   * Returns a counting job that commits checkpoints and waits for {@link #release} of the gate
+   * before it exits.
+   */
   public SubmittedWork committing(int to, double pause, int every, String until) {
     return counting(to, pause, every, gate(until)).move("checkpoint");
   }
 
-  /** The same; it does not end before {@link #release} of this word. */
+  /** Returns a counting job that waits for {@link #release} of the gate before it exits. */
   public SubmittedWork counting(int to, double pause, String until) {
     return counting(to, pause, 0, gate(until));
   }
@@ -189,7 +196,10 @@ public final class Diary {
     return directory.resolveSibling(word).toString();
   }
 
-  /** The same as a Java program, whose jar this home gets; it is kept every second. */
+  /**
+   * Uploads {@link CountingProgram} to the home and returns a job that runs it with a checkpoint
+   * every second.
+   */
   public SubmittedWork stepping(TestNode home, int to, double pause, String until) {
     byte[] jar = ClassJar.of(CountingProgram.class, CountingProgram.State.class);
     TestHttp.Answer taken = home.http().send("PUT", "/blobs", jar, Map.of());
@@ -211,7 +221,7 @@ public final class Diary {
         until);
   }
 
-  /** Lets bodies end that wait for this word. */
+  /** Opens the gate, so that the workloads that wait for it can exit. */
   public void release(String word) {
     try {
       Files.createFile(Path.of(gate(word)));
@@ -220,7 +230,7 @@ public final class Diary {
     }
   }
 
-  /** What a counting body writes to its standard output, however often it was moved. */
+  /** Returns the expected stdout of a counting job, regardless of migrations. */
   public static String numbers(int to) {
     StringBuilder text = new StringBuilder();
     for (int i = 1; i <= to; i++) {
@@ -229,7 +239,7 @@ public final class Diary {
     return text.toString();
   }
 
-  /** All that a process wrote here. */
+  /** Returns all events of the task. */
   public List<Line> of(String id) {
     Path file = directory.resolve(id);
     try {
@@ -241,26 +251,26 @@ public final class Diary {
     }
   }
 
-  /** The lines of one kind. */
+  /** Returns the task's events of one type. */
   public List<Line> of(String id, String what) {
     return of(id).stream().filter(line -> line.what().equals(what)).toList();
   }
 
-  /** Waits for the line of a kind with this number, from 1; returns it. */
+  /** Waits for the given occurrence of an event, counted from 1, and returns it. */
   public Line await(String id, String what, int number) {
     Await.until(
         PATIENCE,
-        id + " has '" + what + "' " + number + " times in its diary",
+        id + " has '" + what + "' " + number + " times in the execution log",
         () -> of(id, what).size() >= number,
         () -> of(id).toString());
     return of(id, what).get(number - 1);
   }
 
-  /** Waits until an incarnation that is newer than the given one has started; its first line. */
+  /** Waits until an attempt later than the given one has started, and returns its start event. */
   public Line awaitAfter(String id, int incarnation) {
     Await.until(
         PATIENCE,
-        id + " starts again after incarnation " + incarnation,
+        id + " starts again after attempt " + incarnation,
         () -> after(id, incarnation).findAny().isPresent(),
         () -> of(id).toString());
     return after(id, incarnation).findFirst().orElseThrow();
@@ -270,11 +280,11 @@ public final class Diary {
     return of(id, "started").stream().filter(line -> line.incarnation() > incarnation);
   }
 
-  /** Waits until the last that it did, after that moment of the wall clock, was to save itself. */
+  /** Waits until the task's last event is {@code saved}, at or after the given wall-clock time. */
   public Line awaitSaved(String id, long sinceMillis) {
     Await.until(
         PATIENCE,
-        id + " has saved itself",
+        id + " has checkpointed",
         () -> {
           Line last = of(id).getLast();
           return last.what().equals("saved") && last.millis() >= sinceMillis;
@@ -283,12 +293,12 @@ public final class Diary {
     return of(id).getLast();
   }
 
-  /** Waits until the body that wrote this line is gone. */
+  /** Waits until the process that logged the event has exited. */
   public void awaitGone(Line line) {
-    Await.until(PATIENCE, "the body of " + line + " is gone", () -> !line.isAlive());
+    Await.until(PATIENCE, "the workload of " + line + " has exited", () -> !line.isAlive());
   }
 
-  /** Every body that found another one of the same process alive. */
+  /** Returns the log of each task that ran twice at once. */
   public List<String> twice() {
     try (Stream<Path> files = Files.list(directory)) {
       return files

@@ -6,10 +6,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How slow this machine is while something is timed on it: how long a node takes from a submit to
- * the start of its body, asked again and again. On a calm machine that is a small part of a second;
- * on one that has other things to do, what is timed may be later by as much. It ends with {@link
- * #millis}, or with the node.
+ * Repeatedly measures a node's latency from submit to workload start, so that timing assertions can
+ * allow for a busy machine. On an idle machine, the latency is a fraction of a second. Runs until
+ * {@link #millis} is called or the node exits.
  */
 public final class Lateness {
   private static final Duration PAUSE = Duration.ofMillis(300);
@@ -17,7 +16,7 @@ public final class Lateness {
   private final CountDownLatch enough = new CountDownLatch(1);
   private final CompletableFuture<Long> most;
 
-  /** Begins to ask this node, in whose cluster the diary is kept. */
+  /** Starts probing the node. The execution log must belong to the node's cluster. */
   public Lateness(TestNode node, Diary diary) {
     most =
         CompletableFuture.supplyAsync(
@@ -44,7 +43,7 @@ public final class Lateness {
     }
   }
 
-  /** Stops asking; returns the longest that it took. */
+  /** Stops probing and returns the highest latency. */
   public long millis() {
     enough.countDown();
     return most.join();

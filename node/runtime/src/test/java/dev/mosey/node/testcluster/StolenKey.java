@@ -13,13 +13,13 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** A cluster's key in the wrong hands: shown to whoever asks, and anyone's is trusted. */
+/** Simulates a TLS client that presents a leaked cluster key and trusts any peer. */
 public final class StolenKey {
   private static final int PATIENCE_MILLIS = 2_000;
 
   private StolenKey() {}
 
-  /** TLS with it, which offers to resume the sessions that it had. */
+  /** Returns a TLS context that presents the key and tries to resume earlier sessions. */
   public static SSLContext context(KeyMaterial key) {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
@@ -35,7 +35,7 @@ public final class StolenKey {
     }
   }
 
-  /** Whether a node goes on listening to who connects with it to the port between nodes. */
+  /** True if the node keeps a connection with this context open on its cluster port. */
   public static boolean isLetIn(SSLContext context, TestNode node) {
     String[] address = node.address().split(":");
     try (SSLSocket socket =

@@ -6,44 +6,44 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What a test submits: the fields of a submit over HTTP, one after the other. */
+/** Builds the JSON body of a submit request. */
 public final class SubmittedWork {
   private final Map<String, Object> fields = new TreeMap<>();
 
   private SubmittedWork() {}
 
-  /** A command. */
+  /** Starts a request that runs the command in the root directory. */
   public static SubmittedWork command(String... words) {
     return new SubmittedWork().set("command", List.of(words)).set("cwd", "/");
   }
 
-  /** Any field. */
+  /** Sets an arbitrary field of the request. */
   public SubmittedWork set(String name, Object value) {
     fields.put(name, value);
     return this;
   }
 
-  /** How it moves: {@code never restart checkpoint}. */
+  /** Sets the migration mode: {@code never}, {@code restart} or {@code checkpoint}. */
   public SubmittedWork move(String how) {
     return set("move", how);
   }
 
-  /** For how long a host may run it without hearing from its home. */
+  /** Sets how long a host may run the task without hearing from the home. */
   public SubmittedWork lease(int seconds) {
     return set("lease_seconds", seconds);
   }
 
-  /** Only there. */
+  /** Restricts the job to the given nodes. */
   public SubmittedWork on(String... nodes) {
     return set("on", List.of(nodes));
   }
 
-  /** Anywhere but there. */
+  /** Excludes the given nodes. */
   public SubmittedWork not(String... nodes) {
     return set("not", List.of(nodes));
   }
 
-  /** So many tasks. */
+  /** Makes the job an array with the given number of tasks. */
   public SubmittedWork times(int tasks) {
     return set("array", "1-" + tasks);
   }

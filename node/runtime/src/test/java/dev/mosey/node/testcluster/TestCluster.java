@@ -18,10 +18,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Some nodes on this machine, each a process of its own, in a directory of their own with a key of
- * their own. Whatever was started is ended by {@link #close}, and at the latest with the JVM of the
- * test; with {@link ClusterLogs} on the test class also without it, and their logs are printed when
- * a test fails.
+ * A cluster of daemon processes on this machine, with a temporary directory and a fresh key. The
+ * nodes are killed by {@link #close}, or when the test JVM exits. {@link ClusterLogs} closes
+ * clusters automatically and prints their logs when a test fails.
  *
  * <pre>
  *   try (TestCluster cluster = TestCluster.of("alpha", "beta", "gamma").slots(2).start()) {
@@ -38,7 +37,10 @@ public final class TestCluster implements AutoCloseable {
         .addShutdownHook(new Thread(() -> OPEN.forEach(cluster -> cluster.each(TestNode::kill9))));
   }
 
-  /** Test classes run side by side, each in a thread of its own that starts one for each test. */
+  /**
+   * Inheritable because test classes run in parallel, each on a thread that starts a new thread per
+   * test.
+   */
   private static final InheritableThreadLocal<Class<?>> TEST_CLASS = new InheritableThreadLocal<>();
 
   private final Class<?> opener = TEST_CLASS.get();
@@ -67,19 +69,22 @@ public final class TestCluster implements AutoCloseable {
         .forEach(node -> node.argument("--seed", first.address()));
   }
 
-  /** Nodes of these names; the first founds the cluster, and is the others' seed. */
+  /**
+   * Creates a cluster with the named nodes. The first node founds the cluster and is the seed of
+   * the others.
+   */
   public static TestCluster of(String... names) {
     return new TestCluster(List.of(names), null);
   }
 
-  /** The same, each node in a network of its own. */
+  /** Creates a cluster in which each node has its own network namespace. */
   public static TestCluster in(TestNetwork network, String... names) {
     return new TestCluster(List.of(names), network);
   }
 
   /**
-   * Quicker than by default to take a silent node for lost; and it does not spend a second of
-   * processor time on how fast this machine is.
+   * Creates a node that removes unreachable members sooner than by default and skips the one-second
+   * CPU calibration.
    */
   private TestNode node(String name, int port, int httpPort) {
     Path own = directory.resolve(name);
@@ -88,12 +93,12 @@ public final class TestCluster implements AutoCloseable {
         .set("load.calibration-delay", "1h");
   }
 
-  /** As many processes on each node at most. */
+  /** Sets the number of slots on every node. */
   public TestCluster slots(int slots) {
     return set("slots", String.valueOf(slots));
   }
 
-  /** Sets a key of the settings below {@code mosd} on every node. */
+  /** Sets a configuration key, relative to {@code mosd}, on every node. */
   public TestCluster set(String key, String value) {
     return each(node -> node.set(key, value));
   }
@@ -103,18 +108,20 @@ public final class TestCluster implements AutoCloseable {
     return each(node -> node.jvmOption(option));
   }
 
-  /** Does something with every node. */
   public TestCluster each(Consumer<TestNode> action) {
     nodes.values().forEach(action);
     return this;
   }
 
-  /** Starts every node; does not wait. */
+  /** Starts every node without waiting. */
   public TestCluster start() {
     return each(TestNode::start);
   }
 
-  /** Waits until so many nodes, all that run, are up and see each other. */
+  /**
+   * Asserts that exactly this many nodes are running, and waits until they are up and see each
+   * other.
+   */
   public TestCluster awaitUp(int count) {
     Set<String> running = new TreeSet<>();
     each(
@@ -124,7 +131,7 @@ public final class TestCluster implements AutoCloseable {
           }
         });
     if (running.size() != count) {
-      throw new AssertionError(running + " run, not " + count);
+      throw new AssertionError(running + " are running, expected " + count);
     }
     for (String name : running) {
       node(name).awaitUp();
@@ -135,34 +142,32 @@ public final class TestCluster implements AutoCloseable {
     return this;
   }
 
-  /** The node of this name. */
   public TestNode node(String name) {
     return nodes.get(name);
   }
 
-  /** All nodes, in the order given. */
+  /** Returns all nodes in creation order. */
   public List<TestNode> nodes() {
     return List.copyOf(nodes.values());
   }
 
-  /** All that run but these. */
+  /** Returns the running nodes other than the named ones. */
   public List<TestNode> others(String... names) {
     return nodes().stream()
         .filter(node -> node.alive() && !List.of(names).contains(node.name()))
         .toList();
   }
 
-  /** The directory of everything here. */
+  /** Returns the temporary directory that holds all files of the cluster. */
   public Path directory() {
     return directory;
   }
 
-  /** Where the cluster's key is. */
   public Path keyDirectory() {
     return directory.resolve("key");
   }
 
-  /** One more node, not started, which has the first as its seed. */
+  /** Adds a node that uses the first node as its seed, without starting it. */
   public TestNode add(String name) {
     List<Integer> ports = TestPorts.free(2);
     TestNode node = node(name, ports.getFirst(), ports.getLast());
@@ -172,8 +177,8 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Undoes what a test has done to nodes and left so when it failed: cut off ones are reached,
-   * frozen ones run on, killed ones are started, closed ones are open, and what was submitted ends.
+   * Resets the cluster after a failed test: heals partitions, resumes stopped nodes, restarts
+   * killed nodes, undrains all nodes and cancels the submitted jobs.
    */
   void undo() {
     if (network != null) {
@@ -205,21 +210,24 @@ public final class TestCluster implements AutoCloseable {
         Files.deleteIfExists(file);
       }
     } catch (IOException | UncheckedIOException stillWritten) {
-      System.err.println("left behind: " + directory + ": " + stillWritten.getMessage());
+      System.err.println("cannot delete " + directory + ": " + stillWritten.getMessage());
     }
   }
 
-  /** What this thread and those that it starts open from now on is that class's; null: nobody's. */
+  /**
+   * Sets the test class that owns clusters opened from now on by this thread and its children; null
+   * for none.
+   */
   static void openedFor(Class<?> testClass) {
     TEST_CLASS.set(testClass);
   }
 
-  /** Those that the calling test class has open. */
+  /** Returns the open clusters of the current test class. */
   static List<TestCluster> open() {
     return OPEN.stream().filter(each -> each.opener == TEST_CLASS.get()).toList();
   }
 
-  /** The same for every cluster that the test class has open. */
+  /** Resets every open cluster of the current test class. */
   static void undoAll() {
     open().forEach(TestCluster::undo);
   }
@@ -228,7 +236,7 @@ public final class TestCluster implements AutoCloseable {
     open().forEach(TestCluster::close);
   }
 
-  /** The ends of the logs of every node of these clusters. */
+  /** Returns the log tail of every node in the current test class's clusters. */
   static String logs() {
     StringBuilder logs = new StringBuilder();
     for (TestCluster cluster : open()) {

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** Asks one node over HTTP, with the cluster's token. */
+/** An HTTP client for one node that authenticates with the cluster's token. */
 public final class TestHttp {
   private static final Duration CONNECT = Duration.ofSeconds(5);
   private static final HttpClient CLIENT = HttpClient.newBuilder().connectTimeout(CONNECT).build();
@@ -33,7 +33,7 @@ public final class TestHttp {
     this.keyDirectory = keyDirectory;
   }
 
-  /** Its address. */
+  /** Returns the node's base URL. */
   public String url() {
     return url;
   }
@@ -46,14 +46,14 @@ public final class TestHttp {
     return HttpClient.newBuilder().connectTimeout(CONNECT).sslContext(key.sslContext()).build();
   }
 
-  /** What it answered. */
+  /** An HTTP response, with the first value of each header. */
   public record Answer(int status, byte[] body, Map<String, String> headers) {
-    /** As text. */
+    /** Returns the body as text. */
     public String text() {
       return new String(body, StandardCharsets.UTF_8);
     }
 
-    /** As JSON; missing when it is none. */
+    /** Returns the body as JSON, or a missing node if it is not valid JSON. */
     public JsonNode json() {
       try {
         return Json.MAPPER.readTree(body);
@@ -63,28 +63,31 @@ public final class TestHttp {
     }
   }
 
-  /** What the header {@code Authorization} carries. */
+  /** Returns the value of the {@code Authorization} header. */
   public String bearer() throws IOException {
     return "Bearer " + Files.readString(keyDirectory.resolve("token")).strip();
   }
 
-  /** GET below {@code /mosey/v1}, or of an absolute path that begins with two slashes. */
+  /**
+   * Sends a GET request. The path is relative to {@code /mosey/v1} unless it starts with two
+   * slashes.
+   */
   public Answer get(String path) {
     return send("GET", path, null, Map.of());
   }
 
-  /** POST of JSON. */
+  /** Sends a POST request with a JSON body. */
   public Answer post(String path, String json) {
     return send("POST", path, json.getBytes(StandardCharsets.UTF_8), Map.of());
   }
 
-  /** POST of JSON with an idempotency key. */
+  /** Sends a POST request with a JSON body and an idempotency key. */
   public Answer post(String path, String json, String key) {
     return send(
         "POST", path, json.getBytes(StandardCharsets.UTF_8), Map.of("Idempotency-Key", key));
   }
 
-  /** The lines of an answer that does not end; closing it ends the connection. */
+  /** Opens a streaming response. Closing the stream closes the connection. */
   public InputStream stream(String path, Map<String, String> headers) {
     try {
       HttpRequest.Builder request =
@@ -94,7 +97,7 @@ public final class TestHttp {
       HttpResponse<InputStream> response =
           client().send(request.build(), BodyHandlers.ofInputStream());
       if (response.statusCode() != 200) {
-        throw new AssertionError(path + " was answered " + response.statusCode());
+        throw new AssertionError(path + " returned status " + response.statusCode());
       }
       return response.body();
     } catch (IOException failed) {
@@ -105,7 +108,7 @@ public final class TestHttp {
     }
   }
 
-  /** Any request. */
+  /** Sends a request. The body may be null. */
   public Answer send(String method, String path, byte[] body, Map<String, String> headers) {
     try {
       String target = path.startsWith("//") ? path.substring(1) : "/mosey/v1" + path;

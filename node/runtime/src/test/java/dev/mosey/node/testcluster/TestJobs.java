@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** Submits to one node and asks it about jobs, its own and those of other homes. */
+/** Submits jobs to one node, and queries and controls jobs of any home through that node. */
 public final class TestJobs {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Set<String> ENDS = Set.of("done", "failed", "cancelled", "lost");
@@ -25,19 +25,19 @@ public final class TestJobs {
     this.http = node.http();
   }
 
-  /** Submits; returns the id. */
+  /** Submits a job and returns its id. */
   public String submit(SubmittedWork work) {
     String id = expect(201, http.post("/jobs", work.json())).path("id").asText();
     node.submitted().add(id);
     return id;
   }
 
-  /** A job or process as this node tells it. */
+  /** Returns a job or task as this node reports it. */
   public JsonNode show(String id) {
     return expect(200, http.get("/jobs/" + id));
   }
 
-  /** The host of each of the tasks 1 to {@code tasks}. */
+  /** Returns the host of each array task from 1 to {@code tasks}. */
   public Map<Integer, String> hosts(String id, int tasks) {
     Map<Integer, String> hosts = new TreeMap<>();
     IntStream.rangeClosed(1, tasks)
@@ -45,12 +45,12 @@ public final class TestJobs {
     return hosts;
   }
 
-  /** Waits until it is as wanted; returns it. */
+  /** Waits until the job satisfies the condition, and returns the job. */
   public JsonNode await(String id, String what, Predicate<JsonNode> wanted) {
     AtomicReference<JsonNode> seen = new AtomicReference<>();
     Await.until(
         PATIENCE,
-        id + " " + what + ", says " + node.name(),
+        id + " " + what + ", according to " + node.name(),
         () -> {
           TestHttp.Answer answer = http.get("/jobs/" + id);
           seen.set(answer.json());
@@ -60,24 +60,27 @@ public final class TestJobs {
     return seen.get();
   }
 
-  /** Waits until it runs; returns its host. */
+  /** Waits until the task is running, and returns its host. */
   public String awaitRunning(String id) {
     return await(id, "runs", job -> job.path("state").asText().equals("running"))
         .path("host")
         .asText();
   }
 
-  /** Waits until so many tasks of an array run. */
+  /** Waits until exactly this many tasks of the array are running. */
   public void awaitRunning(String id, int tasks) {
-    await(id, tasks + " run", job -> job.path("tasks").path("running").asInt() == tasks);
+    await(
+        id,
+        tasks + " tasks are running",
+        job -> job.path("tasks").path("running").asInt() == tasks);
   }
 
-  /** Waits until it has ended; returns it. */
+  /** Waits until the job reaches a final state, and returns the job. */
   public JsonNode awaitEnd(String id) {
-    return await(id, "ends", job -> ENDS.contains(job.path("state").asText()));
+    return await(id, "finishes", job -> ENDS.contains(job.path("state").asText()));
   }
 
-  /** Everything that it has written to standard output and that is kept at home. */
+  /** Returns all of the task's stdout that the home has stored. */
   public String output(String id) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     while (true) {
@@ -90,44 +93,44 @@ public final class TestJobs {
     }
   }
 
-  /** Moves it by hand; returns the answer, whatever it is. */
+  /** Requests a manual migration and returns the response without checking its status. */
   public TestHttp.Answer migrate(String id, String target) {
     return http.post("/processes/" + id + "/migrate", "{\"target\":\"" + target + "\"}");
   }
 
-  /** Cancels it, and waits for its end. */
+  /** Cancels the job and waits until it has finished. */
   public void cancel(String id) {
     expect(200, http.send("DELETE", "/jobs/" + id, null, Map.of()));
     awaitEnd(id);
   }
 
-  /** Lets it go that is held. */
+  /** Releases a held job. */
   public void release(String id) {
     expect(200, http.send("POST", "/jobs/" + id + "/release", null, Map.of()));
   }
 
-  /** Starts it now, whatever the load. */
+  /** Starts the job immediately, regardless of load. */
   public void startNow(String id) {
     expect(200, http.send("POST", "/jobs/" + id + "/run", null, Map.of()));
   }
 
-  /** A verb about a node: {@code drain expel block ...}. */
+  /** Runs a node command such as {@code drain}, {@code expel} or {@code block}. */
   public JsonNode verb(String about, String verb) {
     return expect(200, http.send("POST", "/nodes/" + about + "/" + verb, null, Map.of()));
   }
 
-  /** Drains a node; waits so many seconds at most for what can't move. */
+  /** Drains a node, waiting until the deadline for tasks that cannot migrate. */
   public JsonNode drain(String about, int deadlineSeconds) {
     String json = "{\"deadline_seconds\":" + deadlineSeconds + "}";
     return expect(200, http.post("/nodes/" + about + "/drain", json));
   }
 
-  /** The page of a list, for instance {@code /jobs}. */
+  /** Returns one page of a list such as {@code /jobs}. */
   public JsonNode list(String path) {
     return expect(200, http.get(path));
   }
 
-  /** The ids in a page. */
+  /** Returns the ids of the items in a page. */
   public static List<String> ids(JsonNode page) {
     return page.path("items").valueStream().map(item -> item.path("id").asText()).toList();
   }

@@ -26,10 +26,10 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * How a node of a test is started: with the class path and the JDK of the test, and as cheaply as
- * in the distribution. For that class folders are packed into jars, libraries are rewritten by
- * {@code .ci/QuickJars.java}, native ones unpacked, and all that a start loads is kept in a cache
- * of the JDK. This is done once per state of the classes, in {@code target/testcluster}.
+ * Builds the command line of a test node from the test's class path and JDK. To start as fast as
+ * the distribution, it packs class directories into jars, rewrites libraries with {@code
+ * .ci/QuickJars.java}, extracts native libraries and builds an AOT cache. The results are kept in
+ * {@code target/testcluster} until the classes change.
  */
 final class TestJvm {
   private static final int END_SECONDS = 60;
@@ -46,7 +46,10 @@ final class TestJvm {
           "-Dcom.amazon.corretto.crypto.provider.useExternalLib=true",
           "-Xlog:disable");
 
-  /** What is written in Scala, or for Java 5, or is signed, or has native code in it. */
+  /**
+   * Matches jars that load slowly: those written in Scala, compiled for Java 5, signed or
+   * containing native code.
+   */
   private static final Pattern SLOW =
       Pattern.compile("(.+_2\\.13|scala-|Amazon|rocksdbjni).*\\.jar");
 
@@ -128,7 +131,7 @@ final class TestJvm {
     if (instance == null) {
       Path classes =
           Path.of(System.getProperty("basedir", ""), "target", "testcluster").toAbsolutePath();
-      // Tests run side by side: the first makes it, the others wait for that.
+      // Test JVMs run in parallel. The first builds the cache while the others wait for the lock.
       try (FileChannel lock =
           FileChannel.open(
               Files.createDirectories(classes).resolve("lock"),
@@ -144,7 +147,7 @@ final class TestJvm {
     return instance;
   }
 
-  /** The command of a node, without its own arguments. */
+  /** Returns the command that starts a node, without the daemon's arguments. */
   List<String> command(List<String> jvmOptions) {
     List<String> command = new ArrayList<>();
     command.add(java());
@@ -166,7 +169,9 @@ final class TestJvm {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
-  /** Lets a node join another, run something and end, and keeps what it loaded for that. */
+  /**
+   * Builds the AOT cache from a training run in which a node joins a cluster, runs a job and exits.
+   */
   private void makeCache() throws IOException {
     if (Files.exists(cache)) {
       return;
@@ -180,14 +185,14 @@ final class TestJvm {
       node.terminate();
       node.awaitExit();
     } catch (AssertionError slow) {
-      System.err.println("no cache of classes: " + slow.getMessage());
+      System.err.println("cannot build the AOT cache: " + slow.getMessage());
     }
     if (Files.exists(made)) {
       Files.move(made, cache, StandardCopyOption.ATOMIC_MOVE);
     }
   }
 
-  /** Packs a folder, unless a jar of this very state is there. */
+  /** Packs a class directory into a jar, unless an up-to-date jar exists. */
   private Path jar(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> walk = Files.walk(folder)) {
@@ -216,19 +221,18 @@ final class TestJvm {
     return Files.move(written, jar, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** Ends a process that a test has started, and waits until it is gone. */
+  /** Kills a process that a test started and waits for it to exit. */
   static void end(Process process) {
     process.destroyForcibly();
     try {
       if (!process.waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-        throw new AssertionError("process " + process.pid() + " does not end");
+        throw new AssertionError("process " + process.pid() + " did not exit");
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Sends a signal. */
   static void signal(String name, long pid) {
     try {
       Process kill = new ProcessBuilder("kill", "-" + name, String.valueOf(pid)).start();

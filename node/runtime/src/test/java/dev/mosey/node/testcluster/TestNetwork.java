@@ -8,15 +8,16 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A small network on this machine: one namespace for each node, all on one bridge. This JVM has a
- * way of its own to each, and so reaches also those that are cut off. Needs root and {@code ip};
- * its names are its own, and all of it is removed by {@link #close}, at the latest with this JVM.
+ * A virtual network with one namespace per node, all on one bridge. The test JVM has a separate
+ * link to each node, so it also reaches partitioned nodes. Requires root and {@code ip}. Device and
+ * namespace names are unique to this JVM, and everything is removed by {@link #close} or when the
+ * JVM exits.
  */
 public final class TestNetwork implements AutoCloseable {
   private final String tag = Long.toString(ProcessHandle.current().pid(), 36);
   private final String bridge = "mtb" + tag;
 
-  /** A part of 198.18.0.0/15, which is kept for tests of networks (RFC 2544). */
+  /** A random subnet of 198.18.0.0/15, which is reserved for network tests (RFC 2544). */
   private final String prefix =
       "198.%d.%d."
           .formatted(
@@ -26,7 +27,7 @@ public final class TestNetwork implements AutoCloseable {
   private final List<String> names = new ArrayList<>();
   private final Thread hook = new Thread(this::remove);
 
-  /** An empty network. */
+  /** Creates a network without nodes. */
   public TestNetwork() {
     Runtime.getRuntime().addShutdownHook(hook);
     ip("link add " + bridge + " type bridge");
@@ -34,7 +35,7 @@ public final class TestNetwork implements AutoCloseable {
     ip("link set " + bridge + " up");
   }
 
-  /** Whether this machine lets us make one. */
+  /** True if the test runs as root and {@code ip} is installed. */
   public static boolean isPossible() {
     try {
       new ProcessBuilder("ip", "-V").start().waitFor();
@@ -47,7 +48,7 @@ public final class TestNetwork implements AutoCloseable {
     }
   }
 
-  /** Puts a node into a namespace of its own. */
+  /** Creates the namespace and links for a node. */
   TestNode.Place place(String name) {
     names.add(name);
     String address = prefix + (names.size() + 1);
@@ -65,12 +66,12 @@ public final class TestNetwork implements AutoCloseable {
     return new TestNode.Place(List.of("ip", "netns", "exec", namespace(name)), address);
   }
 
-  /** Cuts a node off from all others; this JVM still reaches it. */
+  /** Partitions a node from all other nodes. The test JVM can still reach it. */
   public void cut(String name) {
     ip("link set " + link(name) + " down");
   }
 
-  /** The link is back. */
+  /** Reconnects a partitioned node. */
   public void mend(String name) {
     ip("link set " + link(name) + " up");
   }
@@ -109,7 +110,7 @@ public final class TestNetwork implements AutoCloseable {
     }
   }
 
-  /** What a command says; an ip command that has worked says nothing. */
+  /** Runs a command and returns its output, which is empty for a successful ip command. */
   private static String run(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

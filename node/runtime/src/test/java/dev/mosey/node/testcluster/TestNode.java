@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One node of a test: a process of its own, which can be killed, stopped and started again. */
+/** One daemon process of a test cluster, which can be killed, stopped and restarted. */
 public final class TestNode {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Pattern MEMBERSHIP =
@@ -37,10 +37,10 @@ public final class TestNode {
   private long logBegin;
 
   /**
-   * Where a node is started.
+   * The network location of a node.
    *
-   * @param prefix what its command is given to, for instance to run it in another network
-   * @param host its address
+   * @param prefix a wrapper command, for example to enter a network namespace
+   * @param host the node's IP address
    */
   record Place(List<String> prefix, String host) {
     static final Place LOOPBACK = new Place(List.of(), "127.0.0.1");
@@ -55,49 +55,47 @@ public final class TestNode {
     this.keyDirectory = keyDirectory;
   }
 
-  /** Its name. */
   public String name() {
     return name;
   }
 
-  /** HOST:PORT between nodes. */
+  /** Returns the HOST:PORT that other nodes connect to. */
   public String address() {
     return place.host() + ":" + port;
   }
 
-  /** Asks this node over HTTP. */
+  /** Returns an HTTP client for this node. */
   public TestHttp http() {
     String scheme = place.equals(Place.LOOPBACK) ? "http" : "https";
     return new TestHttp(scheme + "://" + place.host() + ":" + httpPort, keyDirectory);
   }
 
-  /** Its jobs, and everybody's, as this node tells of them. */
+  /** Returns a job client that sends its requests to this node. */
   public TestJobs jobs() {
     return new TestJobs(this);
   }
 
-  /** What tests have submitted to it by {@link TestJobs#submit}. */
+  /** Returns the ids of the jobs submitted to this node through {@link TestJobs#submit}. */
   Set<String> submitted() {
     return submitted;
   }
 
-  /** Where its data and its log are. */
+  /** Returns the directory that holds the node's data and log. */
   public Path directory() {
     return directory;
   }
 
-  /** Its process id. */
   public long pid() {
     return process.pid();
   }
 
-  /** Adds an argument, from its next start on. */
+  /** Adds daemon arguments, effective from the next start. */
   public TestNode argument(String... values) {
     arguments.addAll(List.of(values));
     return this;
   }
 
-  /** Sets a key of the settings below {@code mosd}, from its next start on. */
+  /** Sets a configuration key relative to {@code mosd}, effective from the next start. */
   public TestNode set(String key, String value) {
     environment.put(
         "MOSD_" + key.replace('.', '_').replace('-', '_').toUpperCase(java.util.Locale.ROOT),
@@ -105,13 +103,13 @@ public final class TestNode {
     return this;
   }
 
-  /** Adds an option of its JVM, from its next start on. */
+  /** Adds a JVM option, effective from the next start. */
   public TestNode jvmOption(String option) {
     jvmOptions.add(option);
     return this;
   }
 
-  /** Starts it; it must not run. Does not wait. */
+  /** Starts the daemon without waiting for it. The node must not be running. */
   public TestNode start() {
     List<String> command = new ArrayList<>(place.prefix());
     command.addAll(TestJvm.get().command(jvmOptions));
@@ -140,14 +138,14 @@ public final class TestNode {
     return this;
   }
 
-  /** Kills it at once, and waits until it is gone. */
+  /** Sends SIGKILL to the daemon and waits for it to exit. */
   public void kill9() {
     if (process != null) {
       TestJvm.end(process);
     }
   }
 
-  /** Kills its keeper at once; the daemon lives on. */
+  /** Sends SIGKILL to the keeper and leaves the daemon running. */
   public void killKeeper9() {
     List<ProcessHandle> keepers =
         process
@@ -160,54 +158,56 @@ public final class TestNode {
     keepers.forEach(ProcessHandle::destroyForcibly);
   }
 
-  /** Freezes it, its keeper and bodies not. */
+  /** Stops the daemon. The keeper and the workloads keep running. */
   public void sigstop() {
     TestJvm.signal("STOP", pid());
   }
 
-  /** Thaws it. */
+  /** Resumes a stopped daemon. */
   public void sigcont() {
     TestJvm.signal("CONT", pid());
   }
 
-  /** SIGTERM; does not wait. */
+  /** Sends SIGTERM without waiting. */
   public void terminate() {
     TestJvm.signal("TERM", pid());
   }
 
-  /** SIGINT; does not wait. */
+  /** Sends SIGINT without waiting. */
   public void interrupt() {
     TestJvm.signal("INT", pid());
   }
 
-  /** Kills it if it runs, and starts it again. */
+  /** Kills the daemon if it is running, and starts it again. */
   public TestNode restart() {
     kill9();
     return start();
   }
 
-  /** Whether it was ever started. */
+  /** True if the node has been started at least once. */
   boolean begun() {
     return process != null;
   }
 
-  /** Whether its process is there. */
   public boolean alive() {
     return process != null && process.isAlive();
   }
 
-  /** Waits until it has ended; returns its exit status. */
+  /** Waits for the daemon to exit and returns its exit code. */
   public int awaitExit() {
-    Await.until(PATIENCE, name + " ends", () -> !alive(), this::tail);
+    Await.until(PATIENCE, name + " exits", () -> !alive(), this::tail);
     return process.exitValue();
   }
 
-  /** Waits until it says that it is up, in its present life. */
+  /** Waits until the current session logs that the node is up. */
   public TestNode awaitUp() {
     return awaitLine("mosd: " + name + " is up in a cluster of ");
   }
 
-  /** Waits until it has said this, and is up again since: as another daemon in the same process. */
+  /**
+   * Waits until the node logs the text and then comes up again, as a new daemon in the same
+   * process.
+   */
   public TestNode awaitUpAfter(String text) {
     awaitLine(text);
     String before = written().substring(0, written().indexOf(text) + text.length());
@@ -215,17 +215,17 @@ public final class TestNode {
     return awaitUp();
   }
 
-  /** Waits until what it wrote in its present life has this text. */
+  /** Waits until the current session's log contains the text. */
   public TestNode awaitLine(String text) {
     Await.until(
         PATIENCE,
-        name + " says '" + text + "'",
+        name + " logs '" + text + "'",
         () -> {
           if (written().contains(text)) {
             return true;
           }
           if (!alive()) {
-            throw new AssertionError(name + " ended before it said '" + text + "':\n" + tail());
+            throw new AssertionError(name + " exited before logging '" + text + "':\n" + tail());
           }
           return false;
         },
@@ -233,7 +233,7 @@ public final class TestNode {
     return this;
   }
 
-  /** Waits until these and no others are the members that it can reach. */
+  /** Waits until the reachable members are exactly the named nodes. */
   public TestNode awaitMembers(Set<String> names) {
     Await.until(
         PATIENCE,
@@ -243,14 +243,14 @@ public final class TestNode {
     return this;
   }
 
-  /** The members that it can reach, as it said last in its present life. */
+  /** Returns the reachable members, as last logged in the current session. */
   public Set<String> reachable() {
     Set<String> names = members();
     names.removeAll(last(2));
     return names;
   }
 
-  /** The members, as it said last in its present life, whether it can reach them or not. */
+  /** Returns all members, including unreachable ones, as last logged in the current session. */
   public Set<String> members() {
     return last(1);
   }
@@ -269,7 +269,7 @@ public final class TestNode {
     return list.isBlank() ? List.of() : List.of(list.split(", "));
   }
 
-  /** What it wrote to stdout and stderr in its present life. */
+  /** Returns the stdout and stderr of the current session. */
   public String written() {
     try {
       byte[] all = Files.readAllBytes(log());
@@ -280,7 +280,7 @@ public final class TestNode {
     }
   }
 
-  /** The last lines of what it wrote. */
+  /** Returns the last lines of the current session's log. */
   public String tail() {
     List<String> lines = written().lines().toList();
     return String.join("\n", lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()));

@@ -12,21 +12,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports for servers that tests start, and start again. None is one that the system gives to
- * connections, and none is given twice: test classes run side by side, and a server that has not
- * started yet, or is away, must find its port free.
+ * Allocates ports for test servers. The ports are below the ephemeral range and are never handed
+ * out twice, because test classes run in parallel and a port must stay free while its server is
+ * down.
  */
 public final class TestPorts {
   private static final int LEAST = 20_000;
 
-  /** From here on Linux takes ports for outgoing connections. */
+  /** The start of the range that Linux uses for outgoing connections. */
   private static final int BEYOND = 32_768;
 
   private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
 
   private TestPorts() {}
 
-  /** So many ports that nobody has, and that nobody else gets. */
+  /** Returns unused ports that no other caller in this JVM will receive. */
   public static List<Integer> free(int count) {
     List<Integer> ports = new ArrayList<>();
     while (ports.size() < count) {

@@ -14,35 +14,35 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 
 /**
- * Two real users of this machine, with homes of their own, and a group that the first of them
- * belongs to as well. They are removed at the end; only one test has them at a time.
+ * Creates two system users with home directories, and a supplementary group for the first user.
+ * They are removed on close. Only one test can hold them at a time.
  */
 public final class TestUsers implements AutoCloseable {
-  /** One of them. */
+  /** The login name of the first user. */
   public static final String ANN = "mosey-run-a";
 
-  /** The other. */
+  /** The login name of the second user. */
   public static final String BOB = "mosey-run-b";
 
-  /** To which the first belongs beside a group of her own. */
+  /** The supplementary group of the first user. */
   public static final String GROUP = "mosey-run-ab";
 
   private static final Path LOCK = Path.of("/tmp/mosey-test-users.lock");
 
-  /** A JVM can't lock one file twice. */
+  /** Serializes tests within this JVM, which cannot lock the same file twice. */
   private static final Semaphore IN_THIS_JVM = new Semaphore(1);
 
   private final FileChannel lock;
   private final Path homes;
 
   /**
-   * Makes them.
+   * Creates the users.
    *
-   * @param homes where their homes are made; all above it lets them through
+   * @param homes the parent of the home directories; the users must be able to traverse its path
    */
   public TestUsers(Path homes) {
     boolean isRoot = "root".equals(System.getProperty("user.name"));
-    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "needs root, to make users");
+    assumeTrue(isRoot || System.getenv("MOSEY_NO_SKIP") != null, "requires root to create users");
     this.homes = homes;
     IN_THIS_JVM.acquireUninterruptibly();
     try {
@@ -69,17 +69,16 @@ public final class TestUsers implements AutoCloseable {
     run("chmod", "700", home(name).toString());
   }
 
-  /** The home of one of them, which the other can't enter. */
+  /** Returns the user's home directory, which the other user cannot enter. */
   public Path home(String name) {
     return homes.resolve(name);
   }
 
-  /** What a shell says to one of them, complaints included. */
+  /** Runs a shell script as the user and returns its stdout and stderr. */
   public String shell(String name, String script) {
     return said("setpriv", "--reuid", name, "--regid", name, "--init-groups", "sh", "-c", script);
   }
 
-  /** The number of one of them. */
   public int number(String name) {
     return Integer.parseInt(said("id", "-u", name).strip());
   }
@@ -111,7 +110,7 @@ public final class TestUsers implements AutoCloseable {
     }
   }
 
-  /** What an earlier test has left, too. */
+  /** Removes the users and groups, including any left by an earlier test. */
   private static void remove() {
     for (String each : List.of(ANN, BOB)) {
       call("userdel", "--force", each);
@@ -132,7 +131,7 @@ public final class TestUsers implements AutoCloseable {
     }
   }
 
-  /** Lets everybody through a directory that is the test's own, without showing what is there. */
+  /** Lets all users traverse a test directory, but not list it. */
   public static Path open(Path directory) {
     try {
       Files.setAttribute(directory, "unix:mode", 0711);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The disk of a lost node in another machine. */
+/** Tests adopting the data directory of a lost node on another node. */
 @ExtendWith(ClusterLogs.class)
 final class AdoptIT {
   private static TestCluster cluster;
@@ -67,7 +67,7 @@ final class AdoptIT {
     beta.jobs().awaitEnd(own);
     assertThat(diary.twice()).isEmpty();
 
-    // The daemon of the lost name ends with the one that has started it.
+    // The deputy for the lost node exits with the daemon that started it.
     beta.terminate();
     beta.awaitExit();
     cluster.node("gamma").awaitMembers(Set.of("gamma"));

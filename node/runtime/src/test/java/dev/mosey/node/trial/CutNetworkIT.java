@@ -21,14 +21,19 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Nodes in networks of their own, one of which is cut off; TLS on everything between them. */
+/**
+ * Tests network partitions between nodes that run in separate namespaces and communicate over TLS.
+ */
 @ExtendWith(ClusterLogs.class)
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // This class is slow, so it starts first.
 final class CutNetworkIT {
-  /** On a busy machine reports are up to 3 s late, and each renews the lease. */
+  /**
+   * Must exceed the delay of the reports that renew the lease, which is up to 3 s on a busy
+   * machine.
+   */
   private static final int LEASE_SECONDS = 5;
 
-  /** Its last quarter is all the time there is for saving. */
+  /** Only the last quarter of the lease is available for checkpointing. */
   private static final int SAVING_LEASE_SECONDS = 12;
 
   private static final long BOUND_MILLIS = (LEASE_SECONDS + 3) * 1000L;
@@ -43,7 +48,7 @@ final class CutNetworkIT {
   static void start() {
     assumeTrue(
         TestNetwork.isPossible() || System.getenv("MOSEY_NO_SKIP") != null,
-        "networks of its own need root and the command ip");
+        "network namespaces require root and the ip command");
     network = new TestNetwork();
     cluster =
         TestCluster.in(network, "alpha", "beta", "gamma")
@@ -80,18 +85,19 @@ final class CutNetworkIT {
     Diary.Line first = diary.await(id, "started", 1);
     Await.until(
         Duration.ofSeconds(20),
-        "its home has a checkpoint of it",
+        "the home has stored a checkpoint",
         () -> !Diary.kept(host, abroad).isEmpty());
 
-    // Its lease lapses before the cluster knows that its host is gone. As long as no other has
-    // room it waits, and is not sent there once more.
+    // The lease expires before the cluster notices that the host is gone. While no other node has
+    // capacity, the task must wait instead of being placed on that host again.
     String third = host.name().equals("beta") ? "gamma" : "beta";
     alpha.verb(third, "block");
     Lateness lateness = new Lateness(cluster.node("alpha"), diary);
     long cut = System.currentTimeMillis();
     network.cut(host.name());
     int kept = Diary.kept(host, abroad).getLast().count();
-    alpha.await(id, "its lease to lapse", job -> job.path("state").asText().equals("waiting"));
+    alpha.await(
+        id, "is requeued after lease expiry", job -> job.path("state").asText().equals("waiting"));
     alpha.verb(third, "noblock");
     Diary.Line second = diary.awaitAfter(id, 1);
     assertThat(first.isAlive()).isFalse();
@@ -111,7 +117,10 @@ final class CutNetworkIT {
 
     // If the network came back within the lease, the task would resume in the same attempt.
     host.jobs()
-        .await(abroad, "its lease to expire", job -> job.path("state").asText().equals("waiting"));
+        .await(
+            abroad,
+            "is requeued after lease expiry",
+            job -> job.path("state").asText().equals("waiting"));
     network.mend(host.name());
     cluster.each(node -> node.awaitMembers(ALL));
     diary.release("mended");
@@ -121,7 +130,8 @@ final class CutNetworkIT {
         assertThat(node.jobs().output(each)).isEqualTo(Diary.numbers(3));
       }
     }
-    // From what was saved; or from what its home has, if it is sent out before its host reports.
+    // The task resumes from its final checkpoint, or from the home's copy if it is placed before
+    // the host reports.
     assertThat(diary.awaitAfter(abroad, 1).count()).isBetween(kept, saved.count());
     for (String each : new String[] {id, abroad}) {
       assertThat(alpha.awaitEnd(each).path("state").asText()).isEqualTo("done");
@@ -171,7 +181,7 @@ final class CutNetworkIT {
     assertThat(diary.twice()).isEmpty();
   }
 
-  /** What begins on the other one of two nodes, and may begin again at home. */
+  /** Starts a job on the other of two nodes. The job may later restart on its home. */
   private static String runAbroad(TestNode home) {
     home.jobs().verb(home.name(), "block");
     String id =
@@ -182,7 +192,9 @@ final class CutNetworkIT {
     return id;
   }
 
-  /** Work that this side takes and does while it can't ask the other. */
+  /**
+   * Asserts that one side of the partition accepts and completes a job, and returns the job's id.
+   */
   private static String runOne(TestJobs side) {
     String id = side.submit(diary.counting(3, 0.05));
     assertThat(side.awaitEnd(id).path("state").asText()).isEqualTo("done");

@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What {@code mosctl forget} promises of a node that is gone for good. */
+/** Tests {@code mosctl forget} for a node that is permanently gone. */
 @ExtendWith(ClusterLogs.class)
 final class ForgottenNodeIT {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
@@ -38,20 +38,20 @@ final class ForgottenNodeIT {
       beta.jobs().verb("gamma", "forget");
       beta.restart().awaitUp();
 
-      // As if its disk had died, and it was taken in like any new machine.
+      // Simulate a lost disk: alpha rejoins as a new machine.
       Files.move(alpha.directory().resolve("data"), alpha.directory().resolve("lost"));
       alpha.argument("--seed", beta.address()).start();
       beta.awaitMembers(Set.of("alpha", "beta"));
       alpha.awaitUp();
       assertThat(runsOn(beta, alpha)).isEqualTo("done");
 
-      // Who was off hears it later.
+      // gamma was down when alpha was forgotten, so the command must be repeated.
       gamma.argument("--seed", beta.address()).start();
       cluster.awaitUp(3);
       String waits = alpha.jobs().submit(SubmittedWork.command("true").on("gamma"));
       Await.until(
           PATIENCE,
-          "alpha says why gamma takes nothing from it",
+          "alpha explains why gamma rejects its jobs",
           () -> alpha.http().get("/jobs/" + waits + "/why").text().contains("mosctl forget alpha"),
           () -> alpha.http().get("/jobs/" + waits + "/why").text());
       assertThat(alpha.jobs().verb("alpha", "forget").path("message").asText()).contains("gamma");

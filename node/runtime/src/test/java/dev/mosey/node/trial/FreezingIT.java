@@ -11,7 +11,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A node whose load is always above its mark, and which leaves one process running. */
+/**
+ * Tests a node whose load is always above the freeze threshold, so that only one task keeps
+ * running.
+ */
 @ExtendWith(ClusterLogs.class)
 class FreezingIT {
   @Test
@@ -22,7 +25,7 @@ class FreezingIT {
             .set("schedule.freeze.above-load", "0.01")
             .set("schedule.freeze.below-load", "0.001")
             .set("schedule.freeze.pause", "500ms")
-            // What was frozen rests until it is told to start.
+            // Keep the frozen task waiting until it is started manually.
             .set("books.retry.pause", "5m")) {
       cluster.node("alpha").start().awaitUp();
       TestJobs alpha = cluster.node("alpha").jobs();
@@ -31,7 +34,7 @@ class FreezingIT {
           List.of(
               alpha.submit(diary.counting(60, 0.02, "go").move("checkpoint")),
               alpha.submit(diary.counting(60, 0.02, "go").move("checkpoint")));
-      // Nobody invites them here: only who is told to start does.
+      // The overloaded node offers no capacity, so start both jobs manually.
       both.forEach(alpha::startNow);
       String frozen = both.getLast();
       String runs = both.getFirst();

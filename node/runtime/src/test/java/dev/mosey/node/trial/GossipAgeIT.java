@@ -18,22 +18,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Five nodes with the smallest windows: how old what they know of each other is. */
+/** Measures the age of gossiped load reports among five nodes with the smallest window. */
 @ExtendWith(ClusterLogs.class)
 final class GossipAgeIT {
   private static final int NODES = 5;
   private static final double STEP_SECONDS = 0.3;
 
-  /** In steps. With so few nodes a window of one report is enough for it: 4 steps. */
+  /**
+   * The target average age, in gossip steps. With five nodes, a window of one report achieves 4
+   * steps.
+   */
   private static final double WANTED = 4.2;
 
   private static final int WINDOW = 1;
 
   /**
-   * The formulas are for many nodes that draw their targets anew each time, and count ages in whole
-   * steps. Among four others a node tells none twice in a row, so the same in virtual time is 3.1
-   * steps instead of 4, sampled each third of a step as here; a busy machine adds what it likes.
-   * All reports in each message would be 1.7 steps.
+   * The formulas assume many nodes that choose targets independently, and count ages in whole
+   * steps. With four peers, a node never picks the same target twice in a row, so a simulation that
+   * samples every third of a step gives 3.1 steps instead of 4. A busy machine adds to that.
+   * Sending all reports in every message would give 1.7 steps.
    */
   private static final double TOLERANCE = 0.35;
 
@@ -56,7 +59,7 @@ final class GossipAgeIT {
       for (TestNode node : cluster.nodes()) {
         assertThat(metric(node, "mosey_gossip_window_reports")).isEqualTo(WINDOW);
         assertThat(ages(node).path("expected").asDouble())
-            .as("what %s expects of the window that it chose", node.name())
+            .as("the age that %s expects for its window", node.name())
             .isCloseTo(expected, within(1e-6));
       }
       awaitAgreement(cluster, expected);
@@ -87,7 +90,7 @@ final class GossipAgeIT {
     return Math.abs(measured - expected) <= TOLERANCE * expected;
   }
 
-  /** As {@code mosctl status -o json} shows them. */
+  /** Returns the report ages that {@code mosctl status -o json} shows. */
   private static JsonNode ages(TestNode node) {
     return node.http().get("/nodes/" + node.name()).json().path("ages");
   }

@@ -18,12 +18,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A home that is killed while its processes run elsewhere: shorter than their lease, or longer. */
+/**
+ * Tests killing a home while its tasks run on other nodes, with leases both shorter and longer than
+ * the outage.
+ */
 @ExtendWith(ClusterLogs.class)
 final class HomeAwayIT {
   private static final int COUNT = 60;
 
-  /** Seconds of a lease. Its last quarter is all the time there is for saving. */
+  /** Only the last quarter of the lease is available for checkpointing. */
   private static final int SHORT = 12;
 
   private static TestCluster cluster;
@@ -51,7 +54,7 @@ final class HomeAwayIT {
   @BeforeEach
   void awaitUp() {
     cluster.awaitUp(3);
-    // What moves, moves for the test's reasons only.
+    // Disable automatic migration.
     jobs.tune("policy", "static");
   }
 

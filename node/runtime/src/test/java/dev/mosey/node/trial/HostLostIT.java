@@ -24,11 +24,17 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Hosts that are killed, frozen, or lose their keeper: their work runs again, never twice. */
+/**
+ * Tests that tasks run again, but never twice at once, when their host is killed, is stopped or
+ * loses its keeper.
+ */
 @ExtendWith(ClusterLogs.class)
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // This class is slow, so it starts first.
 final class HostLostIT {
-  /** On a busy machine reports are up to 3 s late, and each renews the lease. */
+  /**
+   * Must exceed the delay of the reports that renew the lease, which is up to 3 s on a busy
+   * machine.
+   */
   private static final int LEASE_SECONDS = 5;
 
   private static final long BOUND_MILLIS = (LEASE_SECONDS + 3) * 1000L;
@@ -42,7 +48,7 @@ final class HostLostIT {
     cluster =
         TestCluster.of("alpha", "beta", "gamma")
             .slots(6)
-            // The nodes that one test loses are no excuse in another.
+            // Node losses from different tests must not count as one correlated failure.
             .set("books.poison-together", "0s")
             .start();
     diary = new Diary(cluster);
@@ -57,7 +63,7 @@ final class HostLostIT {
   @BeforeEach
   void awaitUp() {
     cluster.awaitUp(3);
-    // What moves, moves for the test's reasons only.
+    // Disable automatic migration.
     alpha.tune("policy", "static");
   }
 
@@ -88,7 +94,7 @@ final class HostLostIT {
       assertThat(line.millis() - killed).isBetween(0L, bound);
       assertThat(line.host()).isIn("beta", "gamma").isNotEqualTo(host.name());
     }
-    // Not timed: on a busy machine most of it is the start of a JVM.
+    // The Java job is not timed, because JVM startup dominates on a busy machine.
     assertThat(stepped.host()).isIn("beta", "gamma").isNotEqualTo(host.name());
     assertThat(again.count()).isZero();
     assertThat(onward.count()).isGreaterThanOrEqualTo(keptOfSaved);
@@ -107,7 +113,7 @@ final class HostLostIT {
     String saved = submit(diary.committing(60, 0.2, 5, "never"));
     int incarnation = bring(saved, host.name());
     awaitTwoKept(saved);
-    // Of one from before its move, the node that it left may still have a sound copy.
+    // The previous host may still have an intact copy of a checkpoint from before the migration.
     int arrived = diary.awaitAfter(saved, incarnation - 1).count();
     Await.until(
         Duration.ofSeconds(30),
@@ -115,7 +121,7 @@ final class HostLostIT {
         () -> kept(saved).stream().anyMatch(one -> one.count() > arrived));
     int before = bring(id, host.name());
     Diary.Line first = diary.awaitAfter(id, before - 1);
-    // Held once it is lost, for only then no newer checkpoint can be on its way.
+    // Hold the job once its host is lost, because only then can no newer checkpoint be in flight.
     assertThat(cluster.node("alpha").http().post("/jobs/" + saved + "/hold", "").status())
         .isEqualTo(200);
     Lateness lateness = new Lateness(cluster.node("alpha"), diary);
@@ -133,7 +139,9 @@ final class HostLostIT {
         .isBetween(0L, BOUND_MILLIS + Math.max(lateness.millis(), there.millis()));
     assertThat(second.host()).isNotEqualTo(host.name());
     assertThat(onward.host()).isNotEqualTo(host.name());
-    assertThat(onward.count()).as("the one before").isEqualTo(kept.get(kept.size() - 2).count());
+    assertThat(onward.count())
+        .as("resumes from the previous checkpoint")
+        .isEqualTo(kept.get(kept.size() - 2).count());
     Path log = cluster.node("alpha").directory().resolve("log");
     assertThat(Files.readString(log)).contains("event=checkpoint-damaged id=" + saved);
     alpha.cancel(saved);
@@ -171,12 +179,12 @@ final class HostLostIT {
     diary.await(id, "started", 1);
     first.kill9();
     Diary.Line second = diary.awaitAfter(id, 1);
-    // A loss counts against it only where its home has heard that it ran.
+    // A host loss counts against the task only if the home knew that the task was running.
     assertThat(alpha.awaitRunning(id)).isEqualTo(second.host());
     cluster.node(second.host()).kill9();
     Await.until(
         Duration.ofSeconds(LEASE_SECONDS + 30),
-        "it is held",
+        "the job is held",
         () -> alpha.show(id).path("state").asText().equals("held"),
         () -> alpha.show(id).toString());
     String died = first.name() + ", " + second.host();
@@ -193,12 +201,12 @@ final class HostLostIT {
     cluster.node(second.host()).start();
   }
 
-  /** The other one of the two that take this test's work. */
+  /** Returns the other of the two nodes that run this test's tasks. */
   private static TestNode survivor(TestNode host) {
     return cluster.others("alpha", host.name()).getFirst();
   }
 
-  /** Waits until its home has two checkpoints of it, as many as it keeps. */
+  /** Waits until the home stores two checkpoints of the task, which is the most it retains. */
   private static void awaitTwoKept(String id) {
     Await.until(
         Duration.ofSeconds(30),
@@ -221,9 +229,9 @@ final class HostLostIT {
     return alpha.submit(work.not("alpha").lease(LEASE_SECONDS));
   }
 
-  /** Sees to it that it runs there; returns which incarnation does. */
+  /** Migrates the task to the host if necessary, and returns the attempt that runs there. */
   private static int bring(String id, String host) {
-    // A busy machine knows its loads late, and does not move by old ones.
+    // Retry, because load reports are late on a busy machine and stale reports prevent migration.
     Await.until(
         Duration.ofSeconds(60),
         id + " runs at " + host,

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A daemon whose books do not open: it is frozen when it begins to read them, and a lock in the
- * database keeps it from going on.
+ * Tests a daemon that is blocked while opening its job records. Each test stops the daemon when it
+ * begins to read them, and then locks the database table.
  */
 @ExtendWith(ClusterLogs.class)
-@Order(2) // It mostly waits: at the end it would do so alone.
+@Order(2) // This class mostly waits, so it starts early to overlap with others.
 final class OpeningIT {
   private static final String WAITS = "event=books-opening";
 
@@ -55,7 +55,7 @@ final class OpeningIT {
     }
   }
 
-  /** Nobody reads or writes the books until this is closed. */
+  /** Blocks all access to the job records until the returned connection is closed. */
   private static Connection locked() throws SQLException {
     Connection connection = DriverManager.getConnection(server.url(), "mosey", "");
     connection.setAutoCommit(false);

@@ -33,14 +33,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Work that three nodes share: it spreads, moves, leaves, and is seen from everywhere. */
+/** Tests load balancing, migration, draining and cluster-wide queries on three nodes. */
 @ExtendWith(ClusterLogs.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Order(1) // It takes longest, and nothing else should have to wait for it.
+@Order(1) // This class is slow, so it starts first.
 final class SharedWorkIT {
   private static final int PROCESSES = 24;
 
-  /** On a busy machine moves cost more, and the last ones pay only for older processes. */
+  /**
+   * On a busy machine migrations cost more, so the last ones pay off only after the tasks have run
+   * for longer.
+   */
   private static final Duration SPREAD_PATIENCE = Duration.ofSeconds(100);
 
   private static final Duration QUIET = Duration.ofSeconds(8);
@@ -66,8 +69,8 @@ final class SharedWorkIT {
   }
 
   /**
-   * Gives a node a key directory of its own, as on another machine: there somebody has begun to
-   * change the key, and got no further.
+   * Gives the node a separate key directory with an unfinished key rotation, and returns the
+   * pending key.
    */
   private static KeyMaterial aBegunChangeOfTheKey(TestNode node) throws IOException {
     KeyDirectory shared = new KeyDirectory(cluster.keyDirectory());
@@ -85,8 +88,8 @@ final class SharedWorkIT {
   }
 
   /**
-   * Loads are a second or two old here, so one node may get one too many and hand it on. That none
-   * moves twice where they are exact is shown by {@code ConvergenceTest}.
+   * Load reports are a second or two old, so a node may receive one task too many and pass it on.
+   * {@code ConvergenceTest} shows that no task migrates twice when loads are exact.
    */
   @Test
   @Order(1)
@@ -103,7 +106,7 @@ final class SharedWorkIT {
     cluster.node("gamma").awaitUp();
     Await.until(
         Duration.ofSeconds(30),
-        "alpha could send to both",
+        "alpha has two migration targets",
         () -> alpha.list("/processes/" + id + ".1/prospects").path("items").size() == 2);
     alpha.verb("alpha", "nostay");
 
@@ -122,13 +125,13 @@ final class SharedWorkIT {
     List<List<String>> ways = tasks(id).map(SharedWorkIT::way).toList();
     assertThat(ways).allSatisfy(way -> assertThat(way).doesNotHaveDuplicates());
     assertThat(ways.stream().mapToInt(way -> way.size() - 1).sum())
-        .as("moves, of which 16 are needed, in %s", ways)
+        .as("migrations (16 are needed) in %s", ways)
         .isBetween(15, 19);
     alpha.cancel(id);
     assertThat(diary.twice()).isEmpty();
   }
 
-  /** The nodes at which a process has been. */
+  /** Returns the nodes on which the task has run, in order. */
   private static List<String> way(String task) {
     Stream<JsonNode> moves = alpha.show(task).path("moves").valueStream();
     return Stream.concat(Stream.of("alpha"), moves.map(move -> move.path("to").asText())).toList();
@@ -339,10 +342,10 @@ final class SharedWorkIT {
         () -> cluster.node("beta").reachable().size() == 2);
     Await.until(
         Duration.ofSeconds(30),
-        "beta misses gamma",
+        "beta reports gamma's jobs as missing",
         () -> beta.list("/jobs").path("incomplete").toString().equals("[\"gamma\"]"));
     assertThat(TestJobs.ids(beta.list("/jobs"))).doesNotContain(id);
-    // With the key that the others have since the test before.
+    // The node restarts with the key that the previous test rotated in.
     away.start();
     cluster.awaitUp(3);
     Await.until(
@@ -352,7 +355,7 @@ final class SharedWorkIT {
     assertThat(beta.list("/jobs").path("incomplete")).isEmpty();
   }
 
-  /** From now on what moves, moves for the test's reasons only. */
+  /** Starts any node that is down and disables automatic migration. */
   private static void settle() {
     cluster.nodes().stream().filter(node -> !node.alive()).forEach(TestNode::start);
     cluster.awaitUp(3);

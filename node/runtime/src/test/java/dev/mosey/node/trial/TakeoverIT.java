@@ -21,9 +21,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A home in a database whose machine is lost: a survivor takes it over, and gives it back. */
+/**
+ * Tests that a surviving node takes over a lost home's job records in PostgreSQL and later returns
+ * them.
+ */
 @ExtendWith(ClusterLogs.class)
-@Order(2) // It mostly waits: at the end it would do so alone.
+@Order(2) // This class mostly waits, so it starts early to overlap with others.
 final class TakeoverIT {
   private static final int COUNT = 50;
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -82,7 +85,10 @@ final class TakeoverIT {
     }
   }
 
-  /** Frozen is harder than dead: it wakes, and believes that the books are its own. */
+  /**
+   * A stopped home is a harder case than a dead one, because it resumes and assumes that it still
+   * owns the job records.
+   */
   @Test
   void aSurvivorGoesOnWithTheJobsOfAFrozenHomeAndGivesThemBack() {
     TestNode alpha = cluster.node("alpha");
@@ -116,7 +122,7 @@ final class TakeoverIT {
     alpha.sigcont();
     alpha.awaitUpAfter("event=books-taken");
     Deputy deputy = deputyOf(taker);
-    Await.until(PATIENCE, "the deputy ends", () -> !deputy.isAlive(), taker::tail);
+    Await.until(PATIENCE, "the deputy exits", () -> !deputy.isAlive(), taker::tail);
     assertThat(alpha.jobs().show(away).path("state").asText()).isEqualTo("done");
     assertThat(alpha.jobs().awaitEnd(here).path("state").asText()).isEqualTo("done");
     assertThat(diary.twice()).isEmpty();
@@ -126,7 +132,7 @@ final class TakeoverIT {
     List<TestNode> survivors = List.of(cluster.node("beta"), cluster.node("gamma"));
     Await.until(
         PATIENCE,
-        "somebody takes over",
+        "a survivor takes over",
         () -> survivors.stream().anyMatch(node -> deputyOf(node).pid() > 0),
         () -> survivors.getFirst().tail());
     return survivors.stream().filter(node -> deputyOf(node).pid() > 0).findFirst().orElseThrow();

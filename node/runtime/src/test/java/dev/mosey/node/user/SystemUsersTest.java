@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a daemon that runs as root does to files on behalf of two users. */
+/** Tests file access that a root daemon performs on behalf of users. */
 class SystemUsersTest {
   @TempDir Path directory;
   private final SystemUsers users = new SystemUsers(false, Duration.ofSeconds(1));
@@ -46,7 +46,7 @@ class SystemUsersTest {
     assertThat(ann.home()).isEqualTo(people.home(ANN));
     assertThat(ann.shell()).isEqualTo("/bin/sh");
     assertThat(ann.groups()).hasSize(2).contains(ann.group());
-    // Unlike the question whether it can, this one waits for a slow name service.
+    // Unlike the eligibility check below, an account lookup waits for a slow name service.
     assertThatThrownBy(() -> users.account("mosey-nobody-has-this"))
         .hasMessageContaining("no such user");
     assertThatThrownBy(() -> users.account("root"))
@@ -70,7 +70,9 @@ class SystemUsersTest {
         .isInstanceOf(AccessDeniedException.class);
     assertThatThrownBy(() -> users.as(ANN, () -> Files.writeString(secret, "changed")))
         .isInstanceOf(AccessDeniedException.class);
-    assertThat(Files.readString(secret)).as("this thread is root still").isEqualTo("of root");
+    assertThat(Files.readString(secret))
+        .as("the calling thread is still root")
+        .isEqualTo("of root");
   }
 
   @Test
@@ -85,7 +87,7 @@ class SystemUsersTest {
         .isInstanceOf(AccessDeniedException.class);
   }
 
-  /** Between the look at a directory and the reading of its files its user can change it. */
+  /** The user can change a directory after it is listed and before its files are read. */
   @Test
   void aFileThatBecomesALinkWhileItIsPackedGivesNothingOfRoots() throws IOException {
     Path work = directory.resolve("work");
@@ -96,7 +98,7 @@ class SystemUsersTest {
     try (InputStream packed =
         users.reading(ANN, users.as(ANN, () -> DirectoryImage.pack(work, any)))) {
       people.shell(ANN, "ln -sf " + secret + " " + result);
-      assertThat(Files.readString(result)).as("root would follow it").isEqualTo("of root");
+      assertThat(Files.readString(result)).as("root would follow the symlink").isEqualTo("of root");
       assertThatThrownBy(packed::readAllBytes).isInstanceOf(AccessDeniedException.class);
     }
   }
@@ -125,12 +127,12 @@ class SystemUsersTest {
     }
     assertThatThrownBy(() -> users.as(ANN, () -> 1)).hasMessageContaining("are still blocked");
     assertThat(users.as(BOB, () -> 1)).isEqualTo(1);
-    // One writer frees all who wait; opened both ways it waits for nobody itself.
+    // One writer unblocks all readers. Opening the FIFO read-write does not block.
     people.shell(ANN, ": <> " + pipe);
     Awaiting.until(() -> users.as(ANN, () -> true));
   }
 
-  /** The kernel lets nobody go beyond a quota but root: here as a full disk of one's own. */
+  /** Writes must run as the user, because root is exempt from disk quotas. */
   @Test
   void whatIsWrittenForAUserIsWrittenByThatUser() throws IOException {
     Path file = people.home(BOB).resolve("file");
@@ -140,12 +142,12 @@ class SystemUsersTest {
     assertThat(people.shell(BOB, "cat " + file)).isEqualTo("x");
   }
 
-  /** Until it does not throw any more. */
+  /** Retries an action until it stops throwing. */
   private static final class Awaiting {
     static void until(Users.Work<Boolean> work) {
       dev.mosey.node.testcluster.Await.until(
           Duration.ofSeconds(10),
-          "it answers again",
+          "file access works again",
           () -> {
             try {
               return work.done();
